@@ -160,6 +160,8 @@ import Testing
         #expect(!words.contains("rollback"))
         account.finish("created")
         account.revision = 2
+        let first: ConfigSpec = ConfigSpec(name: "st.revision-1", labels: [StackLabel.revision: "1"])
+        account.history = OutcomeHistory([Config(id: "c", spec: first)])
         #expect(account.words("st", "no").contains("`swarmctl stack rollback st`"))
     }
 
@@ -180,9 +182,9 @@ import Testing
         #expect(record.revision.configs.map(\.data) == [nil])
         #expect(RevisionRecord(Config(id: "c", spec: ConfigSpec(name: "c", data: text))) == nil)
         #expect(RevisionConfig.name(stack: String(repeating: "x", count: 60), number: 1) == nil)
-        let rows = try StackVerbs.historyListing([record], now: .zero).render(
-            format: "{{.Revision}} {{.Author}}")
-        #expect(rows == "3 me@here\n")
+        let rows = try StackVerbs.historyListing([record], OutcomeHistory([config]), now: .zero).render(
+            format: "{{.Revision}} {{.Author}} {{.Outcome}}")
+        #expect(rows == "3 me@here unknown\n")
     }
 
     @Test func `stack ls counts services by stack, in natural order`() throws {

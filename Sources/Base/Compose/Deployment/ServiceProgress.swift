@@ -110,6 +110,23 @@ package struct ServiceProgress: Sendable, Equatable {
         isSettled = failure == nil && undoing == nil && (isSettled || isRunning)
     }
 
+    /// For the services of a stack, by their names in the swarm. One-off commands are left out.
+    package static func all(
+        _ services: [Service], tasks: [SwarmTask], current: Set<String>, nodes: [Node]
+    ) -> [String: ServiceProgress] {
+        let byService = Dictionary(grouping: tasks) { $0.serviceID ?? "" }
+        let lost = Set(nodes.filter { $0.status.state == "down" }.map(\.id))
+        var result: [String: ServiceProgress] = [:]
+        let partnersFirst: [Service] = services.filter { !$0.spec.isSidecar } + services.filter(\.spec.isSidecar)
+        for service in partnersFirst where !service.spec.isOneOff {
+            let owner: Service? = service.spec.isSidecar ? services.first { service.spec.isSidecar(of: $0.spec) } : nil
+            let partner: ServiceProgress? = owner.flatMap { result[$0.spec.name] }
+            result[service.spec.name] = ServiceProgress(
+                service, tasks: byService[service.id] ?? [], current: current, lost: lost, partner: partner)
+        }
+        return result
+    }
+
     /// A task that its node could not take gets a successor under every restart policy.
     private static func hasFailed(_ task: SwarmTask) -> Bool {
         task.status.state == .failed || task.status.state == .rejected && !task.status.isNodeUnsuitable

@@ -46,9 +46,10 @@ package struct UploadedFiles: StackFiles, Sendable {
     package func secretFiles(of project: Project) -> [String] {
         let named: [String] = (project.document["secrets"]?.entries ?? []).compactMap { $0.value["file"]?.string }
         let secrets: Set<String> = Set(named.map(Self.name))
-        return files.keys.filter { secrets.contains($0) || $0.hasSuffix(".env") || ("/" + $0).contains("/.env.") }
-            .sorted()
+        return files.keys.filter { secrets.contains($0) || Self.holdsVariables($0) }.sorted()
     }
+
+    static func holdsVariables(_ name: String) -> Bool { name.hasSuffix(".env") || ("/" + name).contains("/.env.") }
 
     private static func missing(_ kind: String, _ path: String) -> SwarmError {
         SwarmError(

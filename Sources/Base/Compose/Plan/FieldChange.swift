@@ -9,16 +9,49 @@ package struct FieldChange: Sendable, Hashable, Encodable {
     /// Nil: there will be none.
     package var new: String?
 
-    enum CodingKeys: String, CodingKey { case path = "Path", old = "Old", new = "New" }
+    /// As a stack file has it: `environment.MODE`. Nil if the words of another field include this one, as `8080:80`
+    /// includes a port's protocol.
+    package var key: String?
+    /// As a stack file spells it.
+    package var oldValue: String?
+    package var newValue: String?
+
+    enum CodingKeys: String, CodingKey {
+        case path = "Path", old = "Old", new = "New", key = "Key", oldValue = "OldValue", newValue = "NewValue"
+    }
+
+    /// For values that a stack file spells alike. Without a `key`, it is that of the members in `path`.
+    package init(path: String, key: String? = nil, old: String?, new: String?) {
+        let steps: [FieldPlace.Step] = path.split(separator: ".").map { .member(String($0)) }
+        let line = FileWording.Line(key: key ?? FileKey.key(steps, isService: false), old: old, new: new)
+        self.init(path: path, old: old, new: new, words: line)
+    }
+
+    fileprivate init(path: String, old: String?, new: String?, words: FileWording.Line?) {
+        (self.path, self.old, self.new) = (path, old, new)
+        (key, oldValue, newValue) = (words?.key, words?.old, words?.new)
+    }
+
+    /// `deploy.replicas: 1 -> 2`.
+    package var line: String? { key.map { "\($0): \(oldValue ?? "(none)") -> \(newValue ?? "(none)")" } }
 }
 
 /// Compares objects field by field, where what is absent and what says nothing are the same.
 enum SpecDifference {
     static func changes(from old: some Encodable, to new: some Encodable) -> [FieldChange] {
-        var changes: [FieldChange] = []
-        compare(SpecTree.make(old), SpecTree.make(new), "", &changes)
-        return changes
+        var fields: [Field] = []
+        compare(SpecTree.make(old), SpecTree.make(new), FieldPlace(), &fields)
+        return zip(fields, FileWording(isService: old is ServiceSpec).lines(for: fields)).map { field, words in
+            let path: String = field.place.path
+            // A volume's options may hold a password, and plans end up in logs.
+            func shown(_ value: Value) -> String {
+                path.contains("Mounts") ? MountOptionList.redacted(text(value)) : text(value)
+            }
+            return FieldChange(path: path, old: field.old.map(shown), new: field.new.map(shown), words: words)
+        }
     }
+
+    private typealias Field = FileWording.Field
 
     /// Fields in which zero and nothing differ: nothing stands for a default that is not zero.
     private static let meaningfulZeros: Set<String> = [
@@ -55,27 +88,27 @@ enum SpecDifference {
             || path.hasSuffix("File.Mode")
     }
 
-    private static func compare(_ old: Value?, _ new: Value?, _ path: String, _ changes: inout [FieldChange]) {
+    private static func compare(_ old: Value?, _ new: Value?, _ place: FieldPlace, _ changes: inout [Field]) {
         // Most of what is compared has not changed, and needs no path to say so.
         if let old, let new, old.hasSameContent(as: new) { return }
-        let name = path.utf8.lastIndex(of: UInt8(ascii: ".")).map { path[path.utf8.index(after: $0)...] } ?? path[...]
+        let (name, path) = (place.member[...], place.path)
         let (isOldNothing, isNewNothing) = (isNothing(old, name, path), isNothing(new, name, path))
         if isOldNothing && isNewNothing { return }
         let keys = Set((old?.entries ?? []).map(\.key) + (new?.entries ?? []).map(\.key)).sorted()
         if !keys.isEmpty {
             let isFree = ["Labels", "Options", "DriverOpts", "Sysctls", "AuxiliaryAddresses"].contains(String(name))
+            let outer = path == "Mode" ? place.asItem(old, new) : place
             for key in keys {
-                let place = isFree ? "\(path)[\(key)]" : path.isEmpty ? key : "\(path).\(key)"
                 if isFree {
-                    note(old?[key], new?[key], place, &changes)
+                    note(old?[key], new?[key], outer.adding(.name(key)), &changes)
                 } else {
-                    compare(old?[key], new?[key], place, &changes)
+                    compare(old?[key], new?[key], outer.adding(.member(key)), &changes)
                 }
             }
             return
         }
-        if let lists = lists(old, new) { return compare(lists.0, lists.1, String(name), path, &changes) }
-        note(isOldNothing ? nil : old, isNewNothing ? nil : new, path, &changes)
+        if let lists = lists(old, new) { return compare(lists.0, lists.1, String(name), place, &changes) }
+        note(isOldNothing ? nil : old, isNewNothing ? nil : new, place, &changes)
     }
 
     private static func lists(_ old: Value?, _ new: Value?) -> ([Value], [Value])? {
@@ -84,17 +117,17 @@ enum SpecDifference {
     }
 
     private static func compare(
-        _ old: [Value], _ new: [Value], _ name: String, _ path: String, _ changes: inout [FieldChange]
+        _ old: [Value], _ new: [Value], _ name: String, _ place: FieldPlace, _ changes: inout [Field]
     ) {
         if assignments.contains(name) {
             let (left, right) = (assigned(old), assigned(new))
             for key in Set(left.keys).union(right.keys).sorted() {
-                note(left[key], right[key], "\(path)[\(key)]", &changes)
+                note(left[key], right[key], place.adding(.name(key)), &changes)
             }
         } else if let fields = identities[name], (old + new).allSatisfy({ $0.entries != nil }) {
             let (left, right) = (identified(old, fields), identified(new, fields))
             for key in Set(left.keys).union(right.keys).sorted() {
-                compare(left[key], right[key], "\(path)[\(key)]", &changes)
+                compare(left[key], right[key], place.adding(.name(key)).asItem(left[key], right[key]), &changes)
             }
         } else {
             let isSet = sets.contains(name)
@@ -103,7 +136,7 @@ enum SpecDifference {
             if !isSame {
                 note(
                     old.isEmpty ? nil : Value(.list(old), at: old[0].position),
-                    new.isEmpty ? nil : Value(.list(new), at: new[0].position), path, &changes)
+                    new.isEmpty ? nil : Value(.list(new), at: new[0].position), place, &changes)
             }
         }
     }
@@ -133,16 +166,12 @@ enum SpecDifference {
         return result
     }
 
-    private static func note(_ old: Value?, _ new: Value?, _ path: String, _ changes: inout [FieldChange]) {
-        let (left, right) = (old.map(text), new.map(text))
-        guard left != right else { return }
-        // A volume's options may hold a password, and plans end up in logs.
-        func shown(_ text: String) -> String { path.contains("Mounts") ? MountOptionList.redacted(text) : text }
-        changes.append(FieldChange(path: path, old: left.map(shown), new: right.map(shown)))
+    private static func note(_ old: Value?, _ new: Value?, _ place: FieldPlace, _ changes: inout [Field]) {
+        if old.map(text) != new.map(text) { changes.append(Field(place: place, old: old, new: new)) }
     }
 
     /// A value on one line.
-    private static func text(_ value: Value) -> String {
+    static func text(_ value: Value) -> String {
         switch value.content {
         case .list(let items): "[" + items.map(text).joined(separator: ", ") + "]"
         case .map(let entries): "{" + entries.map { "\($0.key): \(text($0.value))" }.joined(separator: ", ") + "}"

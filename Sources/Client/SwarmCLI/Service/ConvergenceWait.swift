@@ -1,3 +1,4 @@
+import Compose
 import Reports
 import SwarmClient
 import SwarmCore

@@ -11,7 +11,10 @@ import SwarmModel
 /// Keeps deployments as configs of the swarm.
 enum RevisionKeeping {
     /// Keeps a revision; warns where it cannot be kept, which is no reason not to deploy.
-    static func keep(_ revision: Revision, origin: String, source: String?, _ invocation: Invocation) async throws {
+    static func keep(
+        _ revision: Revision, origin: String, source: String?, after history: OutcomeHistory = OutcomeHistory(),
+        _ invocation: Invocation
+    ) async throws {
         let encoded = Data(try JSONValue(encoding: revision).compact.utf8)
         guard let name = RevisionConfig.name(stack: revision.stack, number: revision.number),
             encoded.count <= Revision.bytesMax
@@ -29,6 +32,8 @@ enum RevisionKeeping {
             stack: revision.stack, number: revision.number,
             author: invocation.hosted == nil ? author(invocation.environment) : "dashboard", origin: origin)
         labels[StackLabel.source] = source
+        labels[RevisionOutcome.label] = RevisionOutcome.unknown.labelValue
+        labels[RevisionOutcome.predecessorLabel] = history.newest.map { history[$0].labelValue }
         let body = ConfigSpec(name: name, labels: labels, data: encoded.base64EncodedString())
         do throws(SwarmError) {
             _ = try await invocation.client.create("/configs/create", body: body)
@@ -38,6 +43,20 @@ enum RevisionKeeping {
                 "another client is deploying stack \(revision.stack): check `swarmctl stack history`, then deploy "
                     + "again to overwrite its changes")
         }
+    }
+
+    /// Applies `edit` to the newest labels in each attempt, since a reader of the history may write an outcome.
+    static func relabel(
+        _ config: Config, _ client: EngineClient, edit: (inout [String: String]) -> Void
+    ) async throws(SwarmError) {
+        try await VersionedWrite.run(
+            from: config,
+            reread: { _ throws(SwarmError) in try await client.get("/configs/\(config.id)", as: Config.self) },
+            write: { current throws(SwarmError) in
+                var labels: [String: String] = current.spec.labels ?? [:]
+                edit(&labels)
+                try await client.updateConfig(current, labels: labels)
+            })
     }
 
     /// Removes the revision of a refused deployment, unless a request took effect although it seemed to fail.

@@ -19,9 +19,9 @@ enum SourceKeeping {
     /// For files that have changed without effect, as in a comment.
     static func replace(in record: RevisionRecord, with source: SecretSpec?, _ client: EngineClient) async throws {
         guard let source, source.name != record.source else { return }
-        var labels: [String: String] = record.config.spec.labels ?? [:]
-        labels[StackLabel.source] = source.name
-        try await store(source, client) { try await client.updateConfig(record.config, labels: labels) }
+        try await store(source, client) {
+            try await RevisionKeeping.relabel(record.config, client) { $0[StackLabel.source] = source.name }
+        }
     }
 
     static func unused(of stack: String, in state: StackState, without removed: [RevisionRecord]) -> [Secret] {

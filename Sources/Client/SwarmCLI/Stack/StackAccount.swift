@@ -1,3 +1,4 @@
+package import Compose
 import SwarmCore
 
 /// What a deployment has done so far, for the words of one that fails.
@@ -8,6 +9,8 @@ package struct StackAccount: Sendable {
     package var refused: [String] = []
     /// The revision that holds what was asked for, once it is kept.
     package var revision: Int?
+    /// Of the revisions before that one.
+    package var history: OutcomeHistory = OutcomeHistory()
     private var done: [String] = []
     private var isUncertain = false
 
@@ -18,6 +21,13 @@ package struct StackAccount: Sendable {
 
     /// A request that fails without a refusal may still take effect.
     mutating func note(_ error: SwarmError) { if Outage.isTemporary(error) { isUncertain = true } }
+
+    /// Nil if the error says nothing about the revision, as a timeout or a lost connection does not.
+    func outcome(after error: any Error) -> RevisionOutcome? {
+        if (error as? CommandFailure)?.status == StackStatus.unsettled { return .failed("a service did not converge") }
+        guard let first = refused.first, !wasRefusedWhole, !isUncertain else { return nil }
+        return .failed("\(first) was refused")
+    }
 
     /// The current thing is done.
     package mutating func finish(_ verb: String) {
@@ -33,11 +43,7 @@ package struct StackAccount: Sendable {
         var lines = ["stack \(stack) is partly deployed: \(place)\(reason)", "Done:"]
         lines += done.map { "  \($0)" }
         lines.append("Deploy again to continue.")
-        if let revision, revision > 1 {
-            lines.append(
-                "`swarmctl stack rollback \(stack)` deploys revision \(revision - 1) again, even if that one "
-                    + "failed too. `--to` chooses another from `swarmctl stack history \(stack)`.")
-        }
+        if revision != nil, let advice = history.rollbackAdvice(for: stack) { lines.append(advice.printable) }
         return lines.joined(separator: "\n")
     }
 }

@@ -7,24 +7,22 @@ import SwarmModel
 enum StackObservation {
     /// How far each service is, by its name in the swarm.
     static func observe(_ stack: String, _ client: EngineClient) async throws -> [String: ServiceProgress] {
+        try await read(stack, client).progress
+    }
+
+    static func read(_ stack: String, _ client: EngineClient) async throws
+        -> (services: [Service], progress: [String: ServiceProgress])
+    {
         let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
         // Services first: tasks that are read later are never older than the spec that they are held against.
         let services = try await client.services(filters: label, status: true)
         async let all = client.tasks(filters: label)
         async let current = client.tasks(filters: label + [(key: "_up-to-date", value: "true")])
         async let nodes = client.nodes()
-        let byService = Dictionary(grouping: try await all) { $0.serviceID ?? "" }
         let upToDate = Set(try await current.map(\.id))
-        let lost = Set(try await nodes.filter { $0.status.state == "down" }.map(\.id))
-        var result: [String: ServiceProgress] = [:]
-        let partnersFirst: [Service] = services.filter { !$0.spec.isSidecar } + services.filter(\.spec.isSidecar)
-        for service in partnersFirst where !service.spec.isOneOff {
-            let owner: Service? = service.spec.isSidecar ? services.first { service.spec.isSidecar(of: $0.spec) } : nil
-            let partner: ServiceProgress? = owner.flatMap { result[$0.spec.name] }
-            result[service.spec.name] = ServiceProgress(
-                service, tasks: byService[service.id] ?? [], current: upToDate, lost: lost, partner: partner)
-        }
-        return result
+        return (
+            services, ServiceProgress.all(services, tasks: try await all, current: upToDate, nodes: try await nodes)
+        )
     }
 
     /// The tasks of a stack that have not ended.

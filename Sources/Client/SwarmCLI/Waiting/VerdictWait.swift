@@ -1,3 +1,4 @@
+import Compose
 import SwarmCore
 import SwarmModel
 
@@ -33,11 +34,5 @@ extension ServiceVerdict {
     var concernsClients: Bool {
         remedy != nil || missingPorts != nil || state == .unknown
             || [.noPrimary, .severalPrimaries, .primaryWarns].contains(reason)
-    }
-
-    /// A server that has bound its ports out of reach fails a deployment. On the host's network, it may mean to.
-    func failsDeployment(of spec: ServiceSpec) -> Bool {
-        state == .unreachable && [.loopbackOnly, .wrongAddress].contains(reason) && spec.options.updateRequireListening
-            && !spec.attachments.contains { $0.target == "host" }
     }
 }

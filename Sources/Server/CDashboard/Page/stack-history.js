@@ -1,14 +1,17 @@
 // A stack's revisions: the difference between any two, and the rollback to one.
 import { get, post } from "./api.js";
 import { equivalentCommand, swarmctl } from "./command.js";
-import { button, card, emptyState, loading, notice, select, tag, timeAgo } from "./components.js";
+import { badge, button, card, emptyState, loading, notice, select, tag, timeAgo } from "./components.js";
 import { confirmAction, inform } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { capitalize } from "./format.js";
 import { can } from "./session.js";
-import { makePlan, planChanges, planDetails, stackPath } from "./stack-plan.js";
+import { isHarmful, makePlan, planChanges, planDetails, stackPath } from "./stack-plan.js";
 
 /** @typedef {(operation: import("./operation.js").Operation) => void} OnStart */
+
+/** @type {Record<string, import("./components.js").Tone>} */
+const tones = { "converged": "ok", "failed": "bad", "in progress": "busy", "unknown": "idle" };
 
 /** @param {any} stack @param {{from: number, to: number}} pair */
 function compare({ Name, Revisions }, pair) {
@@ -38,6 +41,7 @@ async function rollBack({ Name, Base }, Revision, onStart) {
   confirmAction({
     title: `Roll ${Name} back to revision ${Revision}?`,
     label: "Roll back",
+    danger: isHarmful(plan),
     body: [planDetails(plan), h("p.muted", "The data in volumes is not rolled back. For that, restore a backup.")],
     command: swarmctl("stack", "rollback", "--wait", "--to", Revision, Name),
     run: async () => onStart(await post(`${stackPath(Name)}/rollback`, request)),
@@ -52,10 +56,13 @@ async function rollBack({ Name, Base }, Revision, onStart) {
  */
 export function historyCard(stack, pager, onStart) {
   const { Revisions: all, Drift } = stack;
-  const row = (/** @type {any} */ { Number: to, Origin, Author, CreatedAt }, /** @type {number} */ index) =>
+  const row = (/** @type {any} */ { Number: to, Origin, Author, CreatedAt, Outcome, Error: reason },
+    /** @type {number} */ index) =>
     h("li.row", { key: to, "data-revision": to }, h("span.revision", to),
       h("div.row-text",
-        h("p", Origin === "deploy" ? "Deployment" : capitalize(Origin ?? ""), " ", index === 0 && tag("newest")),
+        h("p", Origin === "deploy" ? "Deployment" : capitalize(Origin ?? ""), " ",
+          badge(tones[Outcome], capitalize(Outcome)), " ", index === 0 && tag("newest")),
+        reason && h("p.muted", capitalize(reason)),
         h("p.muted", timeAgo(CreatedAt), Author && ` by ${Author}`)),
       can("deploy") && h("div.actions",
         all[index + 1] && button("Changes", {

@@ -76,7 +76,9 @@ struct OperationRoutes: Sendable {
             }
             _ = try stack.revision(String(number))
         }
-        return try await start(order, in: name, request, fingerprint: action == .plan ? fingerprint : nil)
+        guard action == .plan else { return try await start(order, in: name, request) }
+        let sources: [StoredSource] = stack.sources + (order.source.map { [$0] } ?? [])
+        return try await start(order, in: name, request, fingerprint: fingerprint, hiding: sources)
     }
 
     private func rotate(_ request: Request) async throws -> Response {
@@ -94,12 +96,13 @@ struct OperationRoutes: Sendable {
     }
 
     private func start(
-        _ order: OperationOrder, in stack: String?, _ request: Request, fingerprint: String? = nil
+        _ order: OperationOrder, in stack: String?, _ request: Request, fingerprint: String? = nil,
+        hiding sources: [StoredSource] = []
     ) async throws -> Response {
         let operation = StackOperation(
             id: Hexadecimal.encode(SecureRandom.bytes(12)), action: order.action, stack: stack,
             caller: request.principal, startedAt: source.now(), fingerprint: fingerprint)
-        let task: Task<JSONValue, Never> = try runner.start(operation, order)
+        let task: Task<JSONValue, Never> = try runner.start(operation, order, hiding: sources)
         guard order.action == .check || order.action == .templates else {
             return try .report(operation.details, .accepted)
         }

@@ -1,4 +1,5 @@
 import APITypes
+import Compose
 package import EngineHTTP
 import Glibc
 import HostSystem
@@ -41,8 +42,10 @@ package final class OperationRunner: Sendable {
         return router
     }
 
-    /// The task gives the report. It goes on when the request ends.
-    func start(_ operation: StackOperation, _ order: OperationOrder) throws -> Task<JSONValue, Never> {
+    /// The task gives the report. It goes on when the request ends. A plan in it shows no variable of `sources`.
+    func start(
+        _ operation: StackOperation, _ order: OperationOrder, hiding sources: [StoredSource]
+    ) throws -> Task<JSONValue, Never> {
         let (id, token): (String, String) = (operation.id, Hexadecimal.encode(SecureRandom.bytes(32)))
         try operations.withLock { try $0.add(operation) }
         let process: OperationProcess
@@ -54,12 +57,13 @@ package final class OperationRunner: Sendable {
             $0[id] = Running(process: process, authorization: "Bearer " + token, caller: operation.caller)
         }
         return Task.detached { [self] in
-            let report: JSONValue = await Worker().run(process, order) { bytes in
+            var report: JSONValue = await Worker().run(process, order) { bytes in
                 self.operations.withLock { table in
                     table.change(id) { $0.output = ($0.output + bytes).suffix(StackOperation.maximumOutputBytes) }
                 }
             }
             running.withLock { $0[id] = nil }
+            if let plan = report["Plan"] { report["Plan"] = StoredValues(sources).hidden(in: plan) }
             operations.withLock { $0.finish(id, report) }
             return report
         }

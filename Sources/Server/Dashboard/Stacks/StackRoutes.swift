@@ -20,12 +20,13 @@ struct StackRoutes: Sendable {
         router.on(.GET, "/swarmd/stacks/{name}", access: .viewer, stacks: .filtered) { request in
             let store: ObjectStore = try await source.read()
             let stack: StoredStack = try existing(request, store)
-            return try .report(withOperation(stack.details(networks: store.networks.sorted), stack))
+            return try .report(withOperation(stack.details(in: store, at: source.now()), stack))
         }
         router.on(.GET, "/swarmd/stacks/{name}/diff", access: .environment, stacks: .filtered) { request in
             let stack: StoredStack = try existing(request, await source.read())
-            return try .report(
-                stack.revision(request.value("from") ?? "").plan(to: stack.revision(request.value("to") ?? "")))
+            let plan: StackPlan = try stack.revision(request.value("from") ?? "")
+                .plan(to: stack.revision(request.value("to") ?? ""))
+            return try .report(StoredValues(stack.sources).hidden(in: JSONValue(encoding: plan)))
         }
         router.on(.GET, "/swarmd/stacks/{name}/source", access: .environment, stacks: .filtered) { request in
             try .report(StoredStack(request.ownStack(), in: await source.read()).editableSource)

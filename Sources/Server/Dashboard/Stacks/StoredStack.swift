@@ -1,5 +1,6 @@
 import APITypes
 import Compose
+import Diagnostics
 import FoundationEssentials
 import Store
 import SwarmCore
@@ -50,15 +51,49 @@ struct StoredStack {
         return summary
     }
 
-    func details(networks: [Network]) -> JSONValue {
-        var details: JSONValue = summary(networks: networks)
+    func details(in store: ObjectStore, at now: Timestamp) -> JSONValue {
+        var details: JSONValue = summary(networks: store.networks.sorted)
+        let history: OutcomeHistory = outcomes(in: store, at: now)
         details["Base"] = base
-        details["Revisions"] = .array(revisions.reversed().map(describe))
+        details["Revisions"] = .array(
+            revisions.reversed().map { revision in
+                var row: JSONValue = describe(revision)
+                let outcome: RevisionOutcome = history[RevisionConfig.number(revision) ?? 0]
+                row["Outcome"] = .string(outcome.name)
+                if let reason = outcome.reason { row["Error"] = .string(reason) }
+                return row
+            })
         details["Networks"] = list(state.networks.map(\.spec.name))
         details["Secrets"] = list(state.secrets.filter { $0.spec.labels?[StackLabel.source] == nil }.map(\.spec.name))
         details["Configs"] = list(state.configs.filter { RevisionConfig.number($0) == nil }.map(\.spec.name))
         return details
     }
+
+    private func outcomes(in store: ObjectStore, at now: Timestamp) -> OutcomeHistory {
+        var history: OutcomeHistory = OutcomeHistory(revisions)
+        guard history.isOpen, let config = revisions.last, let newest = Self.decode(Revision.self, config.spec.data)
+        else { return history }
+        var verdicts: ServiceJudge = ServiceJudge(store, at: now)
+        var (services, tasks, current): ([Service], [SwarmTask], Set<ObjectID>) = ([], [], [])
+        for var service in state.services {
+            let (own, verdict): ([SwarmTask], ServiceVerdict) = (
+                store.tasks(ofService: service.id), verdicts.verdict(of: service)
+            )
+            current.formUnion(own.filter { $0.isUpToDate(with: service, on: store.nodes[$0.nodeID ?? ""]) }.map(\.id))
+            service.serviceStatus = store.status(of: service)
+            service.serviceStatus?.verdict = verdict
+            services.append(service)
+            tasks += own
+        }
+        let progress: [String: ServiceProgress] = ServiceProgress.all(
+            services, tasks: tasks, current: current, nodes: store.nodes.sorted)
+        let judge = OutcomeJudge(services: services, progress: progress, networks: store.networks.sorted, now: now)
+        history.note(judge.outcome(of: newest, deployedAt: config.createdAt))
+        return history
+    }
+
+    /// Of all revisions that have one.
+    var sources: [StoredSource] { revisions.compactMap { Self.decode(StoredSource.self, secret(of: $0)?.spec.data) } }
 
     func revision(_ number: String) throws(SwarmError) -> Revision {
         guard let config = revisions.first(where: { RevisionConfig.number($0) == Int(number) }),

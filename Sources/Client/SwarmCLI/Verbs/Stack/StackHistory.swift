@@ -12,23 +12,30 @@ extension StackVerbs {
         flags: [ListFlags.format, ListFlags.quiet]
     ) { invocation in
         let records = try await revisions(invocation.arguments[0], invocation)
-        let listing = historyListing(records, now: Timestamp(nanoseconds: WallClock.nanoseconds))
+        let outcomes: OutcomeHistory = await OutcomeKeeping.observe(records, invocation.client)
+        if let newest = records.last {
+            await OutcomeKeeping.keep(outcomes[newest.revision.number], in: newest.config, invocation.client)
+        }
+        let listing = historyListing(records, outcomes, now: Timestamp(nanoseconds: WallClock.nanoseconds))
         invocation.console.write(
             try listing.render(format: invocation.flag("format"), quiet: invocation.isOn("quiet")))
     }
 
-    static func historyListing(_ records: [RevisionRecord], now: Timestamp) -> Listing {
+    static func historyListing(_ records: [RevisionRecord], _ outcomes: OutcomeHistory, now: Timestamp) -> Listing {
         var listing = Listing(
             columns: [
                 Column("Revision", "REVISION"), Column("CreatedAt", "CREATED"), Column("Author", "BY"),
-                Column("Origin", "FROM"), Column("Services", "SERVICES"),
-            ], shown: ["Revision", "CreatedAt", "Author", "Origin", "Services"], quietKey: "Revision")
+                Column("Origin", "FROM"), Column("Services", "SERVICES"), Column("Outcome", "OUTCOME"),
+                Column("Error", "ERROR"),
+            ], shown: ["Revision", "CreatedAt", "Author", "Origin", "Services", "Outcome"], quietKey: "Revision")
         listing.rows = records.reversed().map { record in
             [
                 "Revision": .string(String(record.revision.number)),
                 "CreatedAt": .string(Age.text(now - record.config.createdAt) + " ago"),
                 "Author": .string(record.author), "Origin": .string(record.origin),
                 "Services": .string(String(record.revision.services.count)),
+                "Outcome": .string(outcomes[record.revision.number].name),
+                "Error": .string(outcomes[record.revision.number].reason ?? ""),
             ]
         }
         return listing
@@ -66,7 +73,7 @@ extension StackVerbs {
                 default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
-            StackIntent.formatFlag, RollbackImages.flag,
+            StackIntent.formatFlag, RollbackImages.flag, StackPreflight.safeFlag,
         ] + StackDeployment.flags
     ) { invocation in
         let intent = try await rollingBack(invocation)
@@ -87,6 +94,10 @@ extension StackVerbs {
         }
         let record = try find(wanted, records, stack)
         let revision = record.revision
+        let outcomes: OutcomeHistory = await OutcomeKeeping.observe(records, invocation.client)
+        if let warning = outcomes.warning(aboutRollbackTo: wanted, of: stack) {
+            invocation.console.complain("Warning: " + warning.printable)
+        }
         let missing = revision.missing(from: snapshot.state)
         guard missing.isEmpty else {
             throw CommandFailure(
@@ -100,7 +111,7 @@ extension StackVerbs {
         intent.skipsCanaries = true
         intent.source = record.source.map { SecretSpec(name: $0) }
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
-        try await StackPreflight.run(intent, invocation)
+        intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try await RollbackImages.check(intent, revision: wanted, invocation)
         return intent
     }
@@ -127,8 +138,7 @@ extension StackVerbs {
         return specs
     }
 
-    private static func revisions(_ stack: String, _ invocation: Invocation) async throws -> [RevisionRecord]
-    {
+    private static func revisions(_ stack: String, _ invocation: Invocation) async throws -> [RevisionRecord] {
         let configs = try await invocation.client.configs(filters: [label(stack)])
         try await RevisionRecord.requireData(of: configs, invocation.client)
         let records = configs.compactMap { RevisionRecord($0) }.sorted {
