@@ -11,7 +11,8 @@ extension EngineRoutes {
         router.on(.GET, "/tasks", access: .viewer, stacks: .filtered, mayBlock: false) { try await listTasks($0) }
         router.on(.GET, "/tasks/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             var (text, writer) = (JSONBytes(), TaskWriter(redacts: !request.principal.seesValues))
-            try writer.write(try await findTask(request), to: &text)
+            let task = try await findTask(request)
+            try writer.write(WaitingForm.of(task, in: try await managed()) ?? task, to: &text)
             return .json(bytes: text.bytes)
         }
         router.on(.GET, "/tasks/{id}/logs", access: .logs, stacks: .filtered) { request in
@@ -44,7 +45,7 @@ private struct ListedTasks: ListedObjects {
     mutating func write(_ id: ObjectID, to json: OrderedJSON) throws {
         var outcome = Result<Void, any Error>.success(())
         store.tasks.visit(id) { [store] task in
-            if isForProgress, let shown = ProgressForm.of(task, in: store) {
+            if let shown = WaitingForm.of(task, in: store) ?? (isForProgress ? ProgressForm.of(task, in: store) : nil) {
                 outcome = Result { try writer.write(shown, to: &json.text) }
             } else {
                 outcome = Result { try writer.write(task, to: &json.text) }

@@ -76,7 +76,8 @@ package struct TaskListing: Sendable {
     /// The wait for a volume is never cut, because its end names the user's choices.
     private func error(_ status: TaskStatus) -> String {
         guard let text = truncates ? status.errorCause : status.err, !text.isEmpty else { return "" }
-        return "\"\(truncates && !status.isPendingForVolume ? text.ellipsis(Self.errorColumns) : text)\""
+        let isWhole: Bool = status.isPendingForVolume || status.reason == .awaitsOldService
+        return "\"\(truncates && !isWhole ? text.ellipsis(Self.errorColumns) : text)\""
     }
 
     /// Host-mode ports: `*:8080->80/tcp`.

@@ -69,6 +69,7 @@ struct WaitEvidence: Sendable {
         switch finding.reason {
         // The daemon ends a scheduled job's run itself, and these tasks may be those of an earlier run.
         case "restarts-exhausted", "restart-condition": return spec?.isScheduledJob == true ? nil : .permanent
+        case StatusReason.awaitsOldService.rawValue: return .permanent
         case "quarantined": return subject.kind == .task ? .permanent : .blocked
         // A job's tasks make room for each other.
         case "no-suitable-node", "no-address": return isWorkingJob ? nil : .blocked

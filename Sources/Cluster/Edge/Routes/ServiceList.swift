@@ -1,5 +1,6 @@
 import Admission
 import SwarmCore
+import SwarmModel
 
 /// The list of services that Traefik's swarm provider reads from its node.
 ///
@@ -73,7 +74,11 @@ package struct ServiceList: Sendable {
     private static func text(of entry: Entry, _ backends: Backends) -> String {
         var (all, ofServers): ([String: String], [String: String]) = ([:], [:])
         var weightKeys: Set<String> = []
-        let servers = backends.servers(prefersVirtualIP: entry.labels.usesVirtualIP)
+        var portKeys: [String] = []
+        let ports: [TaskPort] = RouteLabels.ports(of: ServiceSpec(name: "", labels: entry.route.labels)) ?? []
+        let otherPorts = backends.otherPorts(beside: Set(ports.map(\.number)))
+        // The virtual IP leads to the same port of all tasks.
+        let servers = backends.servers(prefersVirtualIP: entry.labels.usesVirtualIP && otherPorts.isEmpty)
         let hasWeights: Bool = servers.first?.weight != nil
         let hasURL: Bool = entry.labels.settings.contains { $0.field == "loadbalancer.server.url" }
         for setting in entry.labels.settings {
@@ -91,6 +96,7 @@ package struct ServiceList: Sendable {
             all[key] = names.isEmpty ? setting.value : names.joined(separator: ",")
             guard object.kind == .service else { continue }
             ofServers[key] = all[key]
+            if RouteLabels.isPort(key) { portKeys.append(key) }
             if object.transport == "http", !hasURL, hasWeights || servers.isEmpty {
                 weightKeys.insert(object.key("loadbalancer.server.weight"))
             }
@@ -98,6 +104,9 @@ package struct ServiceList: Sendable {
         return (servers.isEmpty ? [(nowhere, 0)] : servers).enumerated().map { index, server in
             var labels: [String: String] = index == 0 ? all : ofServers
             for key in weightKeys { labels[key] = server.weight.map(String.init) }
+            if let (present, own) = otherPorts[server.address] {
+                for key in portKeys where labels[key].flatMap(UInt16.init) == present { labels[key] = String(own) }
+            }
             let name: String = "\(entry.route.name)-\(entry.route.serviceID)-tasks"
             return EdgeDocuments.service(name, number: index, at: server.address.description, labels)
         }.joined(separator: ",")

@@ -9,6 +9,7 @@ enum TaskWait: Hashable {
     case address(error: String)
     case node([Requirement])
     case volume(VolumeWait)
+    case oldService(text: String, remedy: String)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
     case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner, singleWriter
 
@@ -16,7 +17,10 @@ enum TaskWait: Hashable {
     init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
         let (status, nodeState) = (task.status, context.store.nodes[task.nodeID ?? ""]?.status.state)
         guard !task.hasEnded, task.isWanted || status.state >= .assigned else { return nil }
-        if status.state < .pending {
+        // The old service may also hold the room or the port that the task lacks.
+        if let wait = VolumeWriters(context.store).oldService(awaitedBy: task) {
+            self = .oldService(text: wait.text, remedy: wait.remedy)
+        } else if status.state < .pending {
             self = status.err.map { .address(error: $0) } ?? .allocation
         } else if status.state < .assigned {
             self = task.volumeWait.map(Self.volume) ?? .node(context.requirements(of: task))
@@ -67,6 +71,7 @@ enum TaskWait: Hashable {
         case .volume(.needsMove): waits("for data that has to move")
         case .volume(.temporary): waits("for a volume")
         case .volume(.arriving): waits("for data to arrive")
+        case .oldService(let text, _): waits(text)
         case .restartDelay: waits("for the restart delay")
         case .predecessor: waits("for the previous task to stop")
         case .preparation: `is`("being prepared")

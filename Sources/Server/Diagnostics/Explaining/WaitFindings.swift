@@ -64,6 +64,7 @@ struct WaitFindings {
         case .storage where tasks.contains(where: \.isSingleWriter): (.problem, .start, "awaits-storage")
         case .storage: (.waiting, .start, "awaits-storage")
         case .singleWriter: (.problem, .start, "awaits-storage")
+        case .oldService: (.problem, .start, StatusReason.awaitsOldService.rawValue)
         case .partner: (.waiting, .start, "awaits-partner")
         case .sidecar:
             (tasks.flatMap(context.store.troubledSidecars).isEmpty ? .waiting : .problem, .start, "awaits-sidecar")
@@ -96,7 +97,7 @@ struct WaitFindings {
         let since = Wording.duration(context.now - status.timestamp)
         let left = context.left(until: end(of: wait, entry) ?? context.now)
         switch wait {
-        case .allocation, .start, .routing: return nil
+        case .allocation, .start, .routing, .oldService: return nil
         case .address, .node, .volume, .storage: return status.err
         case .singleWriter: return SingleWriterWait(of: task, in: context.store).map(describe)
         case .partner:
@@ -181,6 +182,7 @@ struct WaitFindings {
         let (service, node) = (context.serviceName(of: task), Wording.quoted(context.nodeName(task.nodeID)))
         switch wait {
         case .predecessor where task.options.fenceAfter != nil: break
+        case .oldService(_, let remedy): finding.remedies = [remedy]
         case .singleWriter:
             finding.remedies = ["Make one of the two mounts read-only, or scale the other service to 0."]
         case .storage where task.isSingleWriter:

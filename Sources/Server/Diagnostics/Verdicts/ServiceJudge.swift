@@ -38,6 +38,9 @@ package struct ServiceJudge: Sendable {
             return ServiceVerdict(.down, .noPartner, "its stack has no service \(service.spec.options.sidecarOf ?? "")")
         }
         let slots: SlotCensus = SlotCensus(of: service, in: store, at: now)
+        if slots.serving == 0, slots.active > 0, let wait = VolumeWriters(store).oldService(awaitedBy: service) {
+            return ServiceVerdict(.down, .awaitsOldService, "it waits " + wait.text, remedy: wait.remedy)
+        }
         guard !service.spec.isJob else { return Self.verdict(ofJob: service, slots) }
         guard slots.serving > 0 else { return Self.verdict(ofIdle: service, slots) }
         guard slots.silent < slots.serving else {

@@ -150,13 +150,14 @@ struct VerdictTests {
         #expect(try swarm.task("web.2").spec.containerSpec?.image == "app:1")
     }
 
-    @Test func `a new target is warned of where start-first promises no outage`() {
+    @Test func `a new target is warned of where start-first cannot hide it from older nodes`() {
         let old = ServiceSpec(endpointSpec: EndpointSpec(ports: [PortConfig(targetPort: 80, publishedPort: 8080)]))
         var new = old
         new.endpointSpec?.ports?[0].targetPort = 81
         #expect(TargetChange.warning(from: old, to: new) == nil)
         new.updateConfig = UpdateConfig(order: "start-first")
-        #expect(TargetChange.warning(from: old, to: new)?.contains("8080/tcp now leads to port 81") == true)
+        #expect(TargetChange.warning(from: old, to: new) == nil)
+        #expect(TargetChange.warning(from: old, to: new, at: .mesh)?.contains("8080/tcp now leads to port 81") == true)
     }
 
     @Test mutating func `a canary waits for the stable version's ports`() throws {

@@ -69,14 +69,18 @@ actor EdgeFeed {
     private func updateList() {
         guard let (networking, names) = balancers else { return }
         list.update(unlisted.take()) { route in
-            guard let service = networking.networks[route.network]?.services[id: route.serviceID] else {
+            let record: ServiceRecord? = names.directory.networks[route.network]?.services[id: route.serviceID]
+            var backends: Backends
+            if let service = networking.networks[route.network]?.services[id: route.serviceID] {
+                backends = Backends(
+                    stable: service.backends, canaries: service.policy.canary?.backends ?? [],
+                    canaryShare: service.policy.canary?.share ?? .zero, virtualIP: service.virtualIP)
+            } else {
                 // With `dnsrr`, a service has only DNS records.
-                let record: ServiceRecord? = names.directory.networks[route.network]?.services[id: route.serviceID]
-                return Backends(stable: record?.endpoints.map(\.address).sorted() ?? [])
+                backends = Backends(stable: record?.endpoints.map(\.address).sorted() ?? [])
             }
-            return Backends(
-                stable: service.backends, canaries: service.policy.canary?.backends ?? [],
-                canaryShare: service.policy.canary?.share ?? .zero, virtualIP: service.virtualIP)
+            for endpoint in record?.endpoints ?? [] { backends.ports[endpoint.address] = endpoint.edgePorts }
+            return backends
         }
         for waiter in waiters.values { waiter.yield() }
     }
