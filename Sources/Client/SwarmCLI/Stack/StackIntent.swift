@@ -58,6 +58,7 @@ struct StackIntent {
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         try await StackImages.pin(&resolved, over: snapshot.state, invocation)
+        try await StackRenames.mark(&resolved, over: snapshot.state, invocation)
         var intent = try make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)

@@ -6,7 +6,6 @@ import { h, patch } from "./dom.js";
 import { capitalize } from "./format.js";
 import { mountTable } from "./mounts.js";
 import { operationDetails, operationState, stopOperation, watchOperation } from "./operation.js";
-import { fieldName } from "./spec-fields.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 /** @typedef {import("./operation.js").Operation} Operation */
@@ -18,13 +17,12 @@ export const stackPath = (name) => `/swarmd/stacks/${encodeURIComponent(name)}`;
 
 /** @param {{Changes: any[]}} plan @returns {HTMLElement} */
 export function planChanges({ Changes }) {
-  const field = (/** @type {any} */ { Path, Old, New }) =>
-    ({ name: fieldName(Path), old: Old ?? undefined, new: New ?? undefined });
+  const field = (/** @type {any} */ { Key, OldValue, NewValue }) => ({ name: Key, old: OldValue, new: NewValue });
   return h("ul.plan", Changes.every((change) => change.Action === "keep") && h("li", "No changes."),
     Changes.map(({ Kind, Name, Action, Fields, RestartsTasks, Object: successor }) => h("li",
       h("p.actions", badge(tones[Action], capitalize(Action)), h("span", `${Kind} `, h("strong", Name),
         successor && ` with ${successor}`), RestartsTasks && tag("restarts its tasks")),
-      Fields?.length > 0 && changeList(Fields.map(field)))));
+      Fields?.length > 0 && changeList(Fields.filter((/** @type {any} */ { Key }) => Key).map(field)))));
 }
 
 /** @param {Operation} operation A plan. @param {string} severity @returns {string[]} */

@@ -29,7 +29,9 @@ enum StackVerbs {
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + [
             StackIntent.formatFlag,
-            Flag("quiet", short: "q", .bool, "Warn about a failed image lookup only if an earlier image stays"),
+            Flag(
+                "quiet", short: "q", .bool,
+                "Warn about a failed image lookup only if the tag is missing or an earlier image stays"),
         ]
     ) { invocation in
         try await StackIntent.deploying(invocation).show(invocation)
