@@ -20,10 +20,21 @@ package struct Diagnostic: Sendable, Hashable, CustomStringConvertible {
     package var message: String
     /// The error is about a file outside the project's directory.
     package var isOutsideProject = false
+    /// Nil for an error.
+    package var kind: WarningKind?
+    /// What stands for a warning in the line of another of its kind, if not its path: a variable's name, for example.
+    var subject: String?
 
     package init(_ severity: Severity, at position: Position?, path: String = "", _ message: String) {
         (self.severity, self.position, self.path, self.message) = (severity, position, path, message)
     }
+
+    init(_ kind: WarningKind, at position: Position?, path: String = "", subject: String? = nil, _ message: String) {
+        self.init(Severity.warning, at: position, path: path, message)
+        (self.kind, self.subject) = (kind, subject)
+    }
+
+    var harm: WarningKind.Harm { kind?.harm ?? .malfunction }
 
     /// `stack.yml:3:5: services.web.image: …`.
     package var description: String {
@@ -92,8 +103,10 @@ struct Findings {
         add(Diagnostic(.error, at: position, path: path, message))
     }
 
-    mutating func warn(at position: Position?, path: String = "", _ message: String) {
-        add(Diagnostic(.warning, at: position, path: path, message))
+    mutating func warn(
+        _ kind: WarningKind, at position: Position?, path: String = "", subject: String? = nil, _ message: String
+    ) {
+        add(Diagnostic(kind, at: position, path: path, subject: subject, message))
     }
 
     /// One entry for what an alias brings to several places at once.

@@ -29,6 +29,8 @@ package struct YAMLReader {
     /// Whether a mapping may have several `<<` keys, as docker-compose 1 allows.
     let allowsRepeatedMerges: Bool
     package var warnings: [YAMLProblem] = []
+    /// Where a document begins that is not read.
+    package var extraDocument: YAMLProblem?
 
     private init(file: String, bytes: [UInt8], allowsRepeatedMerges: Bool) {
         (self.file, self.bytes, self.allowsRepeatedMerges) = (file, bytes, allowsRepeatedMerges)
@@ -200,10 +202,9 @@ package struct YAMLReader {
             try? skipToContent(isFlow: true)
         }
         guard !isAtEnd else { return }
-        warnings.append(
-            problem(
-                "only the first YAML document is read, as in docker stack deploy; put this one in a file of its own "
-                    + "and add it with -c"))
+        extraDocument = problem(
+            "only the first YAML document is read, as in docker stack deploy; put this one in a file of its own "
+                + "and add it with -c")
     }
 
     private mutating func restOfLine() -> String {

@@ -34,7 +34,7 @@ import Testing
         #expect(project.warnings.map(\.position?.line) == [2, 4, 5])
         #expect(!project.warnings.contains { $0.description.contains("hush") })
         let long = try load("services: {}", files: ["/p/.env": String(repeating: "set -a\n", count: 50)])
-        #expect(long.warnings.count == 11 && long.warnings.last?.message == "and 40 more like these")
+        #expect(WarningSummary.lines(long.warnings).map { $0.hasSuffix(" and 37 more)") } == [true])
     }
 
     @Test(arguments: [

@@ -31,7 +31,7 @@ import Testing
             `docker stack deploy` and `swarmctl stack deploy --strict` do with a key.
 
             A key that is read can still [have no effect](stacks.md#keys-without-effect) with some values.
-            `swarmctl stack config` prints a warning for those and for every ignored key.
+            `swarmctl stack config` warns of those and of ignored keys, unless that changes nothing, as with `expose`.
             """
         let heading = "| Key | Docker | `swarmctl` |\n|---|---|---|"
         var sections = [introduction, "## Top level", lines([heading] + TopShape.object.rows.map { row($0, "") })]

@@ -11,7 +11,9 @@ extension Checker {
             do throws(ShellWords.Problem) {
                 let (words, hasComment) = try ShellWords.scan(text)
                 if hasComment {
-                    warn(value, path, "the text from # to the end of its line is dropped; quote the # to keep it")
+                    warn(
+                        .droppedComment, value, path,
+                        "the text from # to the end of its line is dropped; quote the # to keep it")
                 }
                 return Value(.list(words.map { make($0, value) }), at: value.position)
             } catch {
@@ -36,7 +38,10 @@ extension Checker {
         var places: [String: Int] = [:]
         func set(_ entry: Value.Entry) {
             if let place = places[entry.key] {
-                warn(entry.value, path, "\(entry.key) is given more than once; the last one counts")
+                let kind: WarningKind = entry.value.hasSameContent(as: result[place].value) ? .redundant : .repeatedKey
+                warn(
+                    kind, entry.value, path, subject: "\(path.key(entry.key))",
+                    "\(entry.key) is given more than once; the last one counts")
                 result[place] = entry
             } else {
                 places[entry.key] = result.count
@@ -118,7 +123,9 @@ extension Checker {
                 let text = item.string ?? ""
                 let mark = text.firstIndex(of: "=") ?? text.firstIndex(of: ":")
                 guard let mark else {
-                    warn(item, path.item(index), "has no address and is ignored: write HOST=ADDRESS")
+                    warn(
+                        .hostWithoutAddress, item, path.item(index), "has no address and is ignored: write HOST=ADDRESS"
+                    )
                     continue
                 }
                 add(String(text[..<mark]), String(text[text.index(after: mark)...]), item)
@@ -128,7 +135,7 @@ extension Checker {
                 let place = path.key(entry.key)
                 let items = isDocker ? [entry.value] : entry.value.list ?? [entry.value]
                 for item in items {
-                    if item.isNull { warn(item, place, "has no address and is ignored") }
+                    if item.isNull { warn(.hostWithoutAddress, item, place, "has no address and is ignored") }
                     guard let item = keyValue(item, place), !item.isNull else { continue }
                     add(entry.key, item.text ?? "", item)
                 }
@@ -205,7 +212,8 @@ extension Checker {
             return []
         }
         if isDocker, !notation.address.isEmpty {
-            findings.warn(at: item.position, path: "", "ignoring IP-address (\(text)) service will listen on '0.0.0.0'")
+            findings.warn(
+                .docker, at: item.position, path: "", "ignoring IP-address (\(text)) service will listen on '0.0.0.0'")
         }
         return notation.ports.map { port in
             var entries = [
@@ -250,7 +258,11 @@ extension Checker {
             refuse(item, path, error.message)
             return nil
         }
-        for option in notation.ignoredOptions { warn(item, path, "the option \(option) has no effect") }
+        for option in notation.ignoredOptions {
+            // These only tune the file sharing of Docker Desktop.
+            let kind: WarningKind = ["cached", "delegated", "consistent"].contains(option) ? .redundant : .mountOption
+            warn(kind, item, path, "the option \(option) has no effect")
+        }
         var entries = [entry("type", .string(notation.type), item)]
         if !notation.source.isEmpty { entries.append(entry("source", .string(notation.source), item)) }
         entries.append(entry("target", .string(notation.target), item))

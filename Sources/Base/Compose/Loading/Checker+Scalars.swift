@@ -7,7 +7,7 @@ extension Checker {
         if value.string != nil { return value }
         // What an unquoted number or boolean says as text is what it was written as, nearly always.
         if !isDocker, let text = value.text {
-            warn(value, path, "\(value.kindName) is taken as text; put it in quotes")
+            warn(.redundant, value, path, "\(value.kindName) is taken as text; put it in quotes")
             warnOfSpelling(value, path)
             return Value(.string(text), at: value.position)
         }
@@ -19,7 +19,7 @@ extension Checker {
     mutating func warnOfSpelling(_ value: Value, _ path: Path) {
         guard value.spelling != nil else { return }
         warn(
-            value, path,
+            .changedSpelling, value, path,
             "YAML reads this as \(value.kindName), which changes how it is written (1.10 becomes 1.1, 010 becomes 8); "
                 + "put it in quotes")
     }
@@ -70,7 +70,9 @@ extension Checker {
             mustBe([.integer], value, path)
             return nil
         }
-        if Double(whole) != double { warn(value, path, "only the whole part of \(GoNumber.format(double)) counts") }
+        if Double(whole) != double {
+            warn(.truncatedNumber, value, path, "only the whole part of \(GoNumber.format(double)) counts")
+        }
         return Value(.integer(number.integer ?? Int128(whole)), at: value.position)
     }
 
@@ -126,7 +128,9 @@ extension Checker {
     mutating func fileMode(_ value: Value, _ path: Path) -> Value? {
         if let number = value.wholeNumber, UInt32(exactly: number) != nil {
             if value.spelling == nil, Self.looksOctal(number) {
-                warn(value, path, "\(number) is decimal and means 0\(String(number, radix: 8)); write 0\(number)")
+                warn(
+                    .decimalMode, value, path,
+                    "\(number) is decimal and means 0\(String(number, radix: 8)); write 0\(number)")
             }
             return Value(.integer(number), at: value.position)
         }
@@ -187,7 +191,7 @@ extension Checker {
                 return true
             }
             if isDocker { refuse(item, path, "array items[\(first),\(index)] must be unique") }
-            warn(item, path.item(index), "repeats item \(first) and is ignored")
+            warn(.redundant, item, path.item(index), "repeats item \(first) and is ignored")
             return isDocker
         }
     }
@@ -247,8 +251,7 @@ extension Checker {
     /// The row that a key follows; nil when it is refused or passed over.
     private mutating func row(_ entry: Value.Entry, _ shape: ObjectShape, _ path: Path) -> Row? {
         guard let row = shape[entry.key] else {
-            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false)
-            {
+            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false) {
                 return Row(key: entry.key, shape: .anything)
             }
             if shape.isOpenInDocker {
@@ -256,7 +259,7 @@ extension Checker {
                 _ = check(entry.value, .anything, path.key(entry.key))
                 if !isDocker {
                     findings.warn(
-                        at: entry.keyPosition, path: "\(path.key(entry.key))",
+                        .unknownKey, at: entry.keyPosition, path: "\(path.key(entry.key))",
                         "is not a known key and is ignored\(suggestion(entry.key, shape))")
                 }
                 return nil
@@ -267,7 +270,9 @@ extension Checker {
         let place = path.key(entry.key)
         guard isDocker else {
             if let why = row.meaningless {
-                findings.warn(at: entry.keyPosition, path: "\(place)", "has no meaning in a swarm: \(why)")
+                findings.warn(
+                    WarningKind(ignoring: entry), at: entry.keyPosition, path: "\(place)",
+                    "has no meaning in a swarm: \(why)")
             }
             return row
         }
@@ -294,6 +299,7 @@ extension Checker {
 
     private func suggestion(_ key: String, _ shape: ObjectShape) -> String {
         let plain = Self.folded(key)
+        if ["swarmd", "xswarmd", "xswarm"].contains(plain) { return "; is \(OptionExtension.key) meant?" }
         let near = shape.rows.map(\.key).first { known in
             let other = Self.folded(known)
             return plain == other || EditDistance.between(Array(plain.utf8), Array(other.utf8)) <= 2 && plain.count > 3

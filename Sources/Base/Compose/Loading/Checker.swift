@@ -123,8 +123,8 @@ struct Checker {
         findings.error(at: value.position, path: "\(path)", message)
     }
 
-    mutating func warn(_ value: Value, _ path: Path, _ message: String) {
-        if !isDocker { findings.warn(at: value.position, path: "\(path)", message) }
+    mutating func warn(_ kind: WarningKind, _ value: Value, _ path: Path, subject: String? = nil, _ message: String) {
+        if !isDocker { findings.warn(kind, at: value.position, path: "\(path)", subject: subject, message) }
     }
 
     // MARK: Interpolation
@@ -168,29 +168,33 @@ struct Checker {
             result = try interpolation.substitute(text)
         } catch {
             guard error.isSyntax, let byDocker else { throw error }
-            warn(value, path, "a default has an unbalanced brace; it ends at the first }, as in docker stack deploy")
+            warn(
+                .unbalancedBrace, value, path,
+                "a default has an unbalanced brace; it ends at the first }, as in docker stack deploy")
             noteVariables(of: dockerInterpolation, value, path)
             return byDocker
         }
         noteVariables(of: interpolation, value, path)
         if let name = interpolation.unbraced {
             warn(
-                value, path,
+                .unbracedDefault, value, path,
                 "docker stack deploy takes what follows $\(name) for a default; write ${\(name)} to be clear")
         } else if let byDocker, byDocker != result {
             warn(
-                value, path,
+                .dockerInterpolatesDifferently, value, path,
                 "docker stack deploy reads this value differently (a $ or } in a default, or a - after ?). The rules "
                     + "of docker compose apply here; use --strict for Docker's")
         }
-        if interpolation.hasLoneDollar { warn(value, path, "a lone $ is kept as it is; write $$ to be clear") }
+        if interpolation.hasLoneDollar {
+            warn(.redundant, value, path, "a lone $ is kept as it is; write $$ to be clear")
+        }
         return result
     }
 
     private mutating func noteVariables(of interpolation: Interpolation, _ value: Value, _ path: Path) {
         usedVariables.formUnion(interpolation.used)
         for name in interpolation.unset where toldUnset.insert(name).inserted {
-            warn(value, path, "the variable \(name) is not set; an empty string is used")
+            warn(.unsetVariable, value, path, subject: name, "the variable \(name) is not set; an empty string is used")
         }
     }
 

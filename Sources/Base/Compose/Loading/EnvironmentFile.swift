@@ -10,6 +10,8 @@ enum EnvironmentFile {
         var message: String
         /// The line has bytes that are not text.
         var isDamage = false
+        /// What it is as a warning.
+        var kind = WarningKind.skippedVariableLine
     }
 
     /// What the `.env` grammar makes of a file. No message contains a value.
@@ -116,8 +118,8 @@ private struct DotenvReader {
         return (name, value)
     }
 
-    private func problem(_ message: String) -> EnvironmentFile.Problem {
-        EnvironmentFile.Problem(line: line, message: message)
+    private func problem(_ message: String, as kind: WarningKind = .skippedVariableLine) -> EnvironmentFile.Problem {
+        EnvironmentFile.Problem(line: line, message: message, kind: kind)
     }
 
     private mutating func word() -> String {
@@ -154,7 +156,10 @@ private struct DotenvReader {
             (index, line) = start
             throw problem("the quotes that begin here are never closed")
         }
-        if !isAtValueEnd { reading.warnings.append(problem("the text after the closing quote of \(name) is ignored")) }
+        if !isAtValueEnd {
+            reading.warnings.append(
+                problem("the text after the closing quote of \(name) is ignored", as: .textAfterQuote))
+        }
         return quote == "'" ? raw : try substitute(raw, of: name)
     }
 
@@ -206,7 +211,7 @@ private struct DotenvReader {
             reading.warnings.append(
                 problem(
                     "the variable \(unset) is not set, so it is left out of \(name); put the value in single quotes "
-                        + "to keep the $"))
+                        + "to keep the $", as: .unsetVariableInFile))
         }
         return value
     }

@@ -25,7 +25,7 @@ struct OptionExtension {
     static func warningsForDocker(_ document: Value) -> [Diagnostic] {
         (document["services"]?.entries ?? []).filter { $0.value[key] != nil }.map { service in
             Diagnostic(
-                .warning, at: service.value.keyPosition(key), path: "services.\(service.key).\(key)",
+                .optionsUnderStrict, at: service.value.keyPosition(key), path: "services.\(service.key).\(key)",
                 "is ignored with --strict, as by docker stack deploy; use com.swarmd.* keys in deploy.labels")
         }
     }

@@ -32,7 +32,8 @@ enum References {
                 // Docker ignores the list form, and people name services of other stacks in it.
                 guard profiles != nil || service.value["depends_on"]?.list == nil else {
                     findings.warn(
-                        at: dependency.keyPosition, path: "\(path).depends_on",
+                        .unknownDependency, at: dependency.keyPosition, path: "\(path).depends_on",
+                        subject: dependency.key,
                         "service \"\(dependency.key)\" is not in this stack and is not waited for")
                     continue
                 }
@@ -118,10 +119,14 @@ enum References {
                     // Docker deploys a cycle of the list form.
                     let isError = cycle.contains(where: hasConditions.contains)
                     let message = "dependency cycle: \(cycle.joined(separator: " -> "))"
-                    findings.add(
-                        Diagnostic(
-                            isError ? .error : .warning, at: edge.keyPosition, path: "services.\(name).depends_on",
-                            isError ? message : message + "; one of these services starts without waiting"))
+                    let path = "services.\(name).depends_on"
+                    if isError {
+                        findings.error(at: edge.keyPosition, path: path, message)
+                    } else {
+                        findings.warn(
+                            .dependencyCycle, at: edge.keyPosition, path: path,
+                            message + "; one of these services starts without waiting")
+                    }
                 case .done: continue
                 case nil:
                     marks[edge.key] = .open

@@ -27,6 +27,8 @@ package enum StackLimits {
     package static let interpolatedTotalBytesMax = 16 << 20
     /// Of the problems that are told at once; what is beyond is counted.
     package static let diagnosticsMax = 100
+    /// Of the further places, variables or images that one warning lists; what is beyond is counted.
+    package static let listedMax = 12
     /// Of ports that one service may publish: what is loaded, printed and planned within a second.
     package static let portsMax = 16_384
     /// Of one config's data, in bytes, as the engine has it.

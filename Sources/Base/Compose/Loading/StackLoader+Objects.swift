@@ -88,7 +88,8 @@ extension StackLoader {
         for entry in object.entries ?? []
         where !["external", "name"].contains(entry.key) && !entry.key.hasPrefix("x-") {
             findings.warn(
-                at: entry.keyPosition, path: "\(path).\(entry.key)",
+                entry.key == "driver" ? .redundant : .externalObject, at: entry.keyPosition,
+                path: "\(path).\(entry.key)",
                 "has no effect: this is external, so it is used as it is; set `external: false` to create it")
         }
     }
@@ -108,7 +109,7 @@ extension StackLoader {
                     "\(kind) \(name): \(kind).external.name and \(kind).name conflict; only use \(kind).name")
             }
             findings.warn(
-                at: external.position, path: isDocker ? "" : path,
+                .docker, at: external.position, path: isDocker ? "" : path,
                 "\(kind) \(name): \(kind).external.name is deprecated in favor of \(kind).name")
             object["name"] = Value(.string(old), at: external.position)
         } else if object["name"]?.isZero(.string) ?? true {
@@ -139,9 +140,9 @@ extension StackLoader {
             // Docker reads no `.env`, so one that nobody named must not stop a deployment.
             findings.add(
                 position == nil
-                    ? VariableFile.diagnostics(.warning, reading.problems, path: path, prefix: "line skipped: ")
-                    : VariableFile.diagnostics(.error, reading.problems, path: path))
-            findings.add(VariableFile.diagnostics(.warning, reading.warnings, path: path))
+                    ? VariableFile.warnings(reading.problems, path: path, prefix: "line skipped: ")
+                    : VariableFile.errors(reading.problems, path: path))
+            findings.add(VariableFile.warnings(reading.warnings, path: path))
             for case (let name, let value?) in reading.entries where given[name] == nil {
                 (context.variables[name], context.origins[name]) = (value, path)
             }
@@ -155,10 +156,12 @@ extension StackLoader {
             guard try files.read(path, atMost: StackLimits.fileBytesMax).count > StackLimits.fileBytesMax else {
                 return variableBytes(path, shownAs: path, at: nil)
             }
-            findings.warn(at: nil, "\(path) is not read: it is larger than \(StackLimits.fileBytesMax) bytes")
+            findings.warn(
+                .unreadVariableFile, at: nil, "\(path) is not read: it is larger than \(StackLimits.fileBytesMax) bytes"
+            )
         } catch {
             if error.code != .notFound && error.reason != .isDirectory {
-                findings.warn(at: nil, "\(error.description); its variables are not used")
+                findings.warn(.unreadVariableFile, at: nil, "\(error.description); its variables are not used")
             }
         }
         return nil
@@ -202,6 +205,25 @@ extension StackLoader {
             var interpolation = Interpolation(.specification, variables)
             // What is wrong with it is told where the file is checked.
             variables[Project.nameVariable] = options.interpolates ? try? interpolation.substitute(name) : name
+        }
+    }
+
+    /// Warns if the stack's name overrides the one that the environment gives, or that one overrides the file's.
+    mutating func noteOverridden(name given: String?, of document: Value) {
+        guard let given, !given.isEmpty else { return }
+        let variable: String = Project.nameVariable
+        if let stack = options.stack {
+            let isUsed: Bool = askedVariables[variable] != nil
+            // A `.env` that is shared with docker compose often has a name that nothing here reads.
+            guard stack != given, isUsed || options.environment[variable] != nil else { return }
+            findings.warn(
+                .overriddenProjectName(isUsed: isUsed), at: nil,
+                "\(variable)=\(given) is overridden by the stack's name, \(stack)"
+                    + (isUsed ? ", also as ${\(variable)} in the files; to keep the value, use another variable" : ""))
+        } else if options.interpolates, let name = document["name"], let own = name.string, own != given {
+            findings.warn(
+                .overriddenProjectName(isUsed: true), at: name.position, path: "name",
+                "is overridden by \(variable)=\(given); unset it to use the name \(own)")
         }
     }
 
@@ -249,7 +271,7 @@ extension StackLoader {
                 noteUse(of: [entry.key], context)
             } else if !isDocker, entry.value.string == "", options.environment[entry.key]?.isEmpty == false {
                 findings.warn(
-                    at: entry.keyPosition, path: "\(path).environment.\(entry.key)",
+                    .emptyVariable, at: entry.keyPosition, path: "\(path).environment.\(entry.key)",
                     "stays empty, where docker stack deploy takes the value from the shell; write ${\(entry.key)} "
                         + "for that")
             }
@@ -259,8 +281,7 @@ extension StackLoader {
         service["environment"] = Value(.map(merged), at: position)
     }
 
-    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry]
-    {
+    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry] {
         guard let name = file.string ?? file["path"]?.string else { return [] }
         let full = FilePath.resolve(name, from: context.directory, home: options.home)
         if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }
@@ -284,7 +305,7 @@ extension StackLoader {
                 bytes, path: full, format: format, dialect: options.dialect, variables: context.variables)
             variableFiles[key] = (context.variables, read)
             findings.add(read.diagnostics)
-            if let remark = read.remark { findings.warn(at: file.position, path: path, remark) }
+            if let remark = read.remark { findings.warn(remark.kind, at: file.position, path: path, remark.text) }
         }
         noteUse(of: read.used, context)
         if !context.chain.isEmpty { includedVariables[use] = (context.chain.count, read.entries) }

@@ -70,6 +70,7 @@ package struct StackLoader {
         }
         var context = FileContext(directory: directory, variables: options.environment, chain: [])
         loader.addVariables(to: &context)
+        let givenName: String? = context.variables[Project.nameVariable]
         loader.nameProject(raw.map(\.value), &context)
         var merged: Value?
         var minor: Int?
@@ -83,12 +84,15 @@ package struct StackLoader {
             throw StackFileErrors([Diagnostic(.error, at: nil, "no stack file was read")])
         }
         let buildSecretKeys = Project.buildSecretKeys(in: document)
+        let written: Value = document
         if !loader.isDocker {
             loader.findings.isFollowing = true
             document = loader.finished(document, context)
+            loader.noteOverridden(name: givenName, of: written)
         } else {
             loader.findings.add(OptionExtension.warningsForDocker(document))
         }
+        loader.findings.add(StrayOptions.warnings(document, written: written))
         loader.noteOptions()
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
@@ -174,7 +178,12 @@ package struct StackLoader {
         do throws(YAMLProblem) {
             let (document, reader) = try YAMLReader.parse(bytes, file: name, allowsRepeatedMerges: !isDocker)
             for duplicate in reader.duplicates { findings.error(at: duplicate.position, duplicate.message) }
-            for warning in reader.warnings where !isDocker { findings.warn(at: warning.position, warning.message) }
+            for warning in reader.warnings where !isDocker {
+                findings.warn(.repeatedMerge, at: warning.position, warning.message)
+            }
+            if let extra = reader.extraDocument, !isDocker {
+                findings.warn(.extraDocument, at: extra.position, extra.message)
+            }
             guard let document, document.entries != nil else {
                 findings.error(
                     at: document?.position ?? Position(file: name), "top-level object must be a mapping")
@@ -237,12 +246,13 @@ package struct StackLoader {
     /// Docker's two lines.
     private mutating func noteOptions() {
         if !ignoredOptions.isEmpty {
+            let kind: WarningKind = ignoredOptions == ["build"] ? .unusedBuild : .docker
             findings.warn(
-                at: nil, "Ignoring unsupported options: \(ignoredOptions.sorted().joined(separator: ", "))")
+                kind, at: nil, "Ignoring unsupported options: \(ignoredOptions.sorted().joined(separator: ", "))")
         }
         if !deprecatedOptions.isEmpty {
             let hints = deprecatedOptions.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }
-            findings.warn(at: nil, "Ignoring deprecated options:\n\n" + hints.joined(separator: "\n\n"))
+            findings.warn(.docker, at: nil, "Ignoring deprecated options:\n\n" + hints.joined(separator: "\n\n"))
         }
     }
 

@@ -10,13 +10,13 @@ struct VariableFile {
         case dotenv
     }
 
-    /// Of the diagnostics for one file, and of the names in one diagnostic.
+    /// Of the errors for one file, and of the names in one diagnostic.
     private static let reportedMax = 10
 
     private(set) var entries: [EnvironmentFile.Entry] = []
     private(set) var diagnostics: [Diagnostic] = []
     /// A warning for the first place that names the file.
-    private(set) var remark: String?
+    private(set) var remark: (kind: WarningKind, text: String)?
     /// Variables that the values were made from.
     private(set) var used: Set<String> = []
 
@@ -30,10 +30,12 @@ struct VariableFile {
                     throw EnvironmentFile.Problem(line: index + 1, message: UserText.damage)
                 }
                 entries = try EnvironmentFile.plain(file)
-                if dialect != .docker && format == .automatic { remark = Self.remark(on: entries) }
+                if dialect != .docker && format == .automatic {
+                    remark = Self.remark(on: entries).map { (.literalQuotes, $0) }
+                }
                 if !bytes.contains(0x0a), file.text.dropLast().contains("\n") {
                     let words = "carriage returns are read as line ends; docker stack deploy reads all as one line"
-                    diagnostics = [Diagnostic(.warning, at: Position(file: path), words)]
+                    diagnostics = [Diagnostic(.carriageReturns, at: Position(file: path), words)]
                 }
                 return
             } catch {
@@ -49,28 +51,31 @@ struct VariableFile {
         }
         let reading = EnvironmentFile.dotenv(bytes, variables: variables)
         (entries, used) = (reading.entries, reading.used)
-        diagnostics = Self.diagnostics(.error, reading.problems, path: path)
-        diagnostics += Self.diagnostics(.warning, reading.warnings, path: path)
+        diagnostics = Self.errors(reading.problems, path: path)
+        diagnostics += Self.warnings(reading.warnings, path: path)
         if let refusedLine, reading.problems.isEmpty {
-            remark =
+            let text =
                 "docker stack deploy refuses line \(refusedLine) of \(path), so the whole file is read as docker "
                 + "compose reads it: quotes and comments are removed, and $NAME is replaced. Name the file by `path:` "
                 + "to choose this, or write every line as NAME=VALUE to keep values as they are"
+            remark = (.dotenvGrammar, text)
         }
     }
 
     /// The first problems of a file, and a count of the rest.
-    static func diagnostics(
-        _ severity: Diagnostic.Severity, _ problems: [EnvironmentFile.Problem], path: String, prefix: String = ""
-    ) -> [Diagnostic] {
+    static func errors(_ problems: [EnvironmentFile.Problem], path: String) -> [Diagnostic] {
         var result = problems.prefix(reportedMax).map {
-            Diagnostic(severity, at: Position(file: path, line: $0.line), prefix + $0.message)
+            Diagnostic(.error, at: Position(file: path, line: $0.line), $0.message)
         }
         if let next = problems.dropFirst(reportedMax).first {
             let position = Position(file: path, line: next.line)
-            result.append(Diagnostic(severity, at: position, "and \(problems.count - reportedMax) more like these"))
+            result.append(Diagnostic(.error, at: position, "and \(problems.count - reportedMax) more like these"))
         }
         return result
+    }
+
+    static func warnings(_ problems: [EnvironmentFile.Problem], path: String, prefix: String = "") -> [Diagnostic] {
+        problems.map { Diagnostic($0.kind, at: Position(file: path, line: $0.line), prefix + $0.message) }
     }
 
     /// Names the values that look as if they were written for docker compose.

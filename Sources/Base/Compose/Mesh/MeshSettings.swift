@@ -21,7 +21,9 @@ struct MeshSettings {
         subscript(key: String) -> Field? { value[key].map { Field(value: $0, path: "\(path).\(key)") } }
 
         func error(_ message: String) -> Diagnostic { Diagnostic(.error, at: value.position, path: path, message) }
-        func warning(_ message: String) -> Diagnostic { Diagnostic(.warning, at: value.position, path: path, message) }
+        func warning(_ kind: WarningKind, subject: String? = nil, _ message: String) -> Diagnostic {
+            Diagnostic(kind, at: value.position, path: path, subject: subject, message)
+        }
     }
 
     struct Grant {

@@ -88,11 +88,18 @@ extension MeshStack {
         if member.closesPorts, member.mesh.allow != nil, member.edgePorts.contains(port) {
             ways.append("to the edge")
         }
-        var messages: [String] = ways.map { "\(port) stays open \($0), without mutual TLS and the mesh's rules" }
-        if member.key.contains("_") {
-            messages.append("the proxy refuses hosts with an underscore; call http://\(MeshServer.host(member.key))/")
+        var found: [Diagnostic] = ways.map {
+            field.warning(
+                .meshBypass, subject: "\(member.key):\(port) \($0)",
+                "\(port) stays open \($0), without mutual TLS and the mesh's rules")
         }
-        return messages.map(field.warning)
+        if member.key.contains("_") {
+            found.append(
+                field.warning(
+                    .meshRefusedHost,
+                    "the proxy refuses hosts with an underscore; call http://\(MeshServer.host(member.key))/"))
+        }
+        return found
     }
 
     /// The calls that the file shows, and that will fail.
@@ -111,7 +118,8 @@ extension MeshStack {
                 } else {
                     continue
                 }
-                found.append(Diagnostic(.warning, at: entry.keyPosition, path: "services.\(entry.key)", message))
+                let kind: WarningKind = isMember ? .meshRefusedHost : .meshOutsideCaller
+                found.append(Diagnostic(kind, at: entry.keyPosition, path: "services.\(entry.key)", message))
             }
         }
         return found

@@ -102,7 +102,9 @@ struct MeshStack {
         }
         for rule in (mesh.allow ?? []).flatMap(\.callers) {
             guard case .service(let name, .own) = rule.source, document["services"]?[name] == nil else { continue }
-            found.append((mesh.field["allow"] ?? mesh.field).warning("service \"\(name)\" is not in this stack"))
+            found.append(
+                (mesh.field["allow"] ?? mesh.field).warning(
+                    .meshUnknownCaller, subject: name, "service \"\(name)\" is not in this stack"))
         }
         return found
     }
@@ -116,7 +118,9 @@ struct MeshStack {
             if let mirror = route.mirror { names.append(mirror.service) }
             found += names.filter { !known.contains($0.text) }.map { $0.error(whyUnreachable($0.text, from: member)) }
             if finished.contains(route.service.text) {
-                found.append(route.service.warning("has no effect: an earlier route takes all requests; put it last"))
+                found.append(
+                    route.service.warning(
+                        .meshUnreachableRoute, "has no effect: an earlier route takes all requests; put it last"))
             }
             if route.path == "/", route.headers.isEmpty { finished.insert(route.service.text) }
         }

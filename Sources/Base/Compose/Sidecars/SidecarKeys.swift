@@ -50,7 +50,7 @@ struct SidecarKeys {
 
     func warning(for key: String, _ obstacle: Diagnostic) -> Diagnostic {
         Diagnostic(
-            .warning, at: services[key]?["network_mode"]?.position, path: "services.\(key).network_mode",
+            .notASidecar, at: services[key]?["network_mode"]?.position, path: "services.\(key).network_mode",
             "has no effect: \(key) keeps a network of its own, because \(obstacle.message)")
     }
 

@@ -34,7 +34,7 @@ extension Translation {
         guard let list = project.document["services"]?[early]?["depends_on"], Dependencies.mapping(list)[late] != nil
         else { return }
         findings.warn(
-            at: list.position, path: "services.\(early).depends_on",
+            .sidecarOrder, at: list.position, path: "services.\(early).depends_on",
             "\(late) is not waited for, because the sidecar.order of \(sidecar) is \(order.rawValue)")
     }
 }

@@ -30,8 +30,11 @@ struct AddedKeys {
         settings.append(AddedSetting(change: change, path: prefix + path, position: value.position))
     }
 
-    private mutating func ignore(_ value: Value, _ path: String, _ reason: String) {
-        warnings.append(Diagnostic(.warning, at: value.position, path: prefix + path, "has no effect: \(reason)"))
+    private mutating func ignore(
+        _ value: Value, _ path: String, _ reason: String, harm: WarningKind.Harm = .malfunction
+    ) {
+        let kind: WarningKind = .ignoredKey(String(path.split(separator: ".").last ?? ""), harm)
+        warnings.append(Diagnostic(kind, at: value.position, path: prefix + path, "has no effect: \(reason)"))
     }
 
     private mutating func setOption(_ key: String, to text: String, _ value: Value, _ path: String) {
@@ -56,11 +59,13 @@ struct AddedKeys {
             let bracketed: String = host.contains(":") && !host.hasPrefix("[") ? "[\(host)]" : host
             if spec.attachments.contains(where: { $0.target == "host" }) {
                 let remedy: String = "bind the server itself to \(host), and remove the port"
-                return ignore(value, "ports", "the service is on the host's network, so \(remedy)")
+                return ignore(value, "ports", "the service is on the host's network, so \(remedy)", harm: .unprotected)
             } else if let item = PortAddress("\(bracketed):\(number)/\(transport)") {
                 items.append((item, value))
             } else {
-                ignore(value, "ports", "\(host) is not an IP address, so the port is open on all addresses")
+                ignore(
+                    value, "ports", "\(host) is not an IP address, so the port is open on all addresses",
+                    harm: .unprotected)
             }
         }
         func kind(_ item: PortAddress) -> String { "\(item.host) \(item.isTarget) \(item.transport)" }
@@ -99,11 +104,13 @@ struct AddedKeys {
 
     private mutating func readCPUQuota() {
         guard let quota = service["cpu_quota"] else {
-            if let period = service["cpu_period"] { ignore(period, "cpu_period", "there is no cpu_quota") }
+            if let period = service["cpu_period"] {
+                ignore(period, "cpu_period", "there is no cpu_quota", harm: .minor)
+            }
             return
         }
         guard spec.taskTemplate.resources?.limits?.nanoCPUs == nil else {
-            return ignore(quota, "cpu_quota", "cpus sets the limit")
+            return ignore(quota, "cpu_quota", "cpus sets the limit", harm: .minor)
         }
         guard let time = UInt32(quota.text ?? ""), let period = UInt32(service["cpu_period"]?.text ?? "100000"),
             time >= 1000, (1000...1_000_000).contains(period)
@@ -116,9 +123,9 @@ struct AddedKeys {
         let isAlone: Bool = service["networks"]?.entries?.isEmpty != false && spec.endpointSpec?.ports == nil
         switch mode.string {
         case "none" where isAlone: add(.noNetwork, mode, "network_mode")
-        case "none": ignore(mode, "network_mode", "the service has networks or ports")
+        case "none": ignore(mode, "network_mode", "the service has networks or ports", harm: .unprotected)
         case "host": ignore(mode, "network_mode", "it grants privileges, so name the external network host in networks")
-        default: ignore(mode, "network_mode", "name a network in networks instead")
+        default: ignore(mode, "network_mode", "name a network in networks instead", harm: .minor)
         }
     }
 
@@ -159,6 +166,6 @@ extension Project {
     package var ignoredValues: [Diagnostic] {
         guard dialect != .docker else { return [] }
         return (document["services"]?.entries ?? []).flatMap { AddedKeys($0, ServiceSpec()).warnings }
-            + SidecarKeys(document, stack: name).warnings
+            + SidecarKeys(document, stack: name).warnings + IneffectiveKeys.warnings(document)
     }
 }

@@ -79,6 +79,18 @@ struct AddedSetting: Sendable, Equatable {
         }
     }
 
+    private var kind: WarningKind {
+        switch change {
+        case .option(let key, _): .notApplied(key, .malfunction)
+        case .address: .notApplied("ports", .unprotected)
+        case .noNewPrivileges: .notApplied("security_opt", .unprotected)
+        case .cpuLimit: .notApplied("cpu_quota", .minor)
+        case .noNetwork, .sidecar: .notApplied("network_mode", .unprotected)
+        case .recursion: .notApplied("recursive", .unprotected)
+        case .volumeLabels: .notApplied("labels", .minor)
+        }
+    }
+
     fileprivate func warning(for service: String) -> Diagnostic {
         var (effect, other): (String, String) = ("is not applied", "")
         if case .option(let key, _) = change { other = ", or set \(key) in x-swarmd" }
@@ -87,8 +99,10 @@ struct AddedSetting: Sendable, Equatable {
             effect = "the port stays open beyond \(item.host)"
             other = ", or add x-swarmd: {publish: {address-by-port: \"\(item)\"}}"
         }
+        var subject: String?
+        if case .address(let item) = change { subject = "\(item) of \(service)" }
         return Diagnostic(
-            .warning, at: position, path: path,
+            kind, at: position, path: path, subject: subject,
             "\(effect), because \(service) is deployed without this setting and may depend on that. To switch, deploy "
                 + "once with --apply-all-keys\(other)")
     }

@@ -30,7 +30,7 @@ extension Project {
             guard build.options.secrets.values[id] == nil else { continue }
             for name in ["uid", "gid", "mode"] where item[name] != nil {
                 findings.warn(
-                    at: item.keyPosition(name), path: "\(path).\(index).\(name)",
+                    .buildSecretKey, at: item.keyPosition(name), path: "\(path).\(index).\(name)",
                     "has no effect: set it in the Dockerfile's RUN --mount")
             }
             do throws(SwarmError) {

@@ -48,7 +48,8 @@ package struct StackBuild: Sendable, Equatable {
                 findings.error(
                     at: entry.keyPosition, path: "\(path).\(entry.key)", "is not supported by swarmd's builder")
             } else if !entry.key.hasPrefix("x-") || entry.key.hasPrefix("x-swarmd") {
-                findings.warn(at: entry.keyPosition, path: "\(path).\(entry.key)", "has no effect in swarmd's builder")
+                findings.warn(
+                    .buildKey, at: entry.keyPosition, path: "\(path).\(entry.key)", "has no effect in swarmd's builder")
             }
         }
     }
@@ -89,7 +90,5 @@ extension Project {
 
 extension Diagnostic {
     /// Whether this says that a `build` key is ignored, which is untrue with `--build`.
-    package var isAboutUnusedBuild: Bool {
-        message.hasSuffix(ServiceShape.unusedBuild) || message == "Ignoring unsupported options: build"
-    }
+    package var isAboutUnusedBuild: Bool { kind == .unusedBuild }
 }

@@ -38,11 +38,19 @@ extension Translation {
     mutating func noteOverruled(_ entry: Value.Entry) {
         for (key, path) in Self.older where entry.value[key] != nil {
             let other = path.split(separator: ".").reduce(entry.value as Value?) { $0?[String($1)] }
-            guard other != nil else { continue }
+            guard let other, let own = entry.value[key] else { continue }
+            let agree: Bool = key == "restart" ? Self.restart(own, agreesWith: other) : own.text == other.text
             findings.warn(
-                at: entry.value.keyPosition(key), path: "services.\(entry.key).\(key)",
+                agree ? .redundant : .overruledKey(key), at: entry.value.keyPosition(key),
+                path: "services.\(entry.key).\(key)",
                 "has no effect beside \(path)")
         }
+    }
+
+    /// A file that also serves docker compose needs both.
+    private static func restart(_ restart: Value, agreesWith policy: Value) -> Bool {
+        let conditions = ["no": "none", "always": "any", "unless-stopped": "any", "on-failure": "on-failure"]
+        return conditions[restart.string ?? ""] == policy["condition"]?.string ?? "any"
     }
 
     private static func words(_ error: SwarmError) -> String {

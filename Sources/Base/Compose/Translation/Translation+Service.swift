@@ -19,7 +19,7 @@ extension Translation {
         spec.taskTemplate = task(entry, image: image.isEmpty && spec.isExternal && !isDocker ? nil : image)
         if let count = deploy?["replicas"], spec.replicas > 0, spec.autoscaleBounds != nil {
             findings.warn(
-                at: count.position, path: "services.\(key).deploy.replicas",
+                .resetsAutoscaler, at: count.position, path: "services.\(key).deploy.replicas",
                 "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))

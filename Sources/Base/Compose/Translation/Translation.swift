@@ -225,7 +225,7 @@ struct Translation {
             findings.error(at: source.position, path: path, "is empty, which the engine refuses")
         }
         if section == "secrets", !isDocker, let warning = UserText.warning(aboutSecret: bytes) {
-            findings.warn(at: source.position, path: path, warning)
+            findings.warn(.secretContent, at: source.position, path: path, warning)
         }
         return Base64.string(bytes)
     }

@@ -19,10 +19,10 @@ struct UploadCheck {
             diagnostics = read.warnings.filter { !(options.builds && $0.isAboutUnusedBuild) }
             if options.builds { diagnostics += read.takeBuilds(stack: input.order.subject, from: input.files).warnings }
             specs = try read.specs(stack: input.order.subject, from: input.files)
-            diagnostics += specs?.warnings ?? []
+            diagnostics = WarningSummary.relevant(diagnostics + (specs?.warnings ?? []))
         } catch {
             let rest: [Diagnostic] = error.untold > 0 ? [Diagnostic(.error, at: nil, "and \(error.untold) more")] : []
-            diagnostics = error.diagnostics + rest + diagnostics
+            diagnostics = error.diagnostics + rest + WarningSummary.relevant(diagnostics)
         }
     }
 

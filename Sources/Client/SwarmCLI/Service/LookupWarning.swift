@@ -1,56 +1,110 @@
+import Compose
+import SwarmClient
 import SwarmCore
 import SwarmModel
 
 /// What a deployment says of a tag that it could not look up.
 struct LookupWarning {
-    let image: String
-    let error: SwarmError
-    /// The dashboard takes the login in its form.
-    var isHosted: Bool = false
+    /// In the order in which they are printed.
+    private enum Cause: Hashable, Comparable {
+        case missing, loginRefused, loginRequired, limit, unreachable, other
 
-    /// For a service that had `deployed` and gets `new`. Nil unless its tasks go on with the image that they have.
-    func earlierImage(of service: String, deployed: TaskSpec?, new: TaskSpec) -> String? {
-        guard let kept = new.containerSpec?.image, kept == deployed?.containerSpec?.image else { return nil }
-        if let digest = new.digest(pinning: image) {
-            return "Warning: service \(service) keeps its earlier image \(image)@\(digest), because \(failure)"
+        init(_ error: SwarmError) {
+            switch (error.refusal, error.code) {
+            case (.limit?, _): self = .limit
+            case (.loginRefused?, _): self = .loginRefused
+            case (.loginRequired?, _): self = .loginRequired
+            case (nil, .notFound) where !EngineRefusal.isUnknownRoute(error): self = .missing
+            case (nil, .unavailable): self = .unreachable
+            case (nil, _): self = .other
+            }
         }
+
+        var text: String {
+            switch self {
+            case .missing: "the registry has no such tag or repository"
+            case .loginRefused: "the registry refuses the login"
+            case .loginRequired: "the registry needs a login, or hides the repository"
+            case .limit: "the registry limits pulls"
+            case .unreachable: "the registry cannot be reached"
+            case .other: "the lookup of the tag failed"
+            }
+        }
+    }
+
+    private let image: String
+    private let error: SwarmError
+    private let service: String
+    private let cause: Cause
+    /// Nil unless the service's tasks go on with the image that they have.
+    private var earlierImage: String?
+
+    /// For a service that had `deployed` and gets `new`.
+    init(image: String, error: SwarmError, service: String, deployed: TaskSpec?, new: TaskSpec) {
+        (self.image, self.error, self.service, cause) = (image, error, service, Cause(error))
+        guard let kept = new.containerSpec?.image, kept == deployed?.containerSpec?.image else { return }
         // The name of a loaded image looks like one on Docker Hub, and its lookup always fails.
         let mayBeLoaded: Bool = error.refusal == nil && ImageReference(image)?.domain == ImageReference.defaultDomain
-        guard new == deployed, !mayBeLoaded else { return nil }
-        return "Warning: the running tasks of service \(service) keep their earlier image \(image), because \(failure)"
-    }
-
-    /// Docker's warning, for a service that gets the bare tag.
-    var unpinned: String {
-        let text: String = """
-            image \(image) could not be accessed on a registry to record
-            its digest. Each node will access \(image) independently,
-            possibly leading to different nodes running different
-            versions of the image.
-
-            """
-        if error.refusal != nil { return text + "The lookup failed: \(reason)\n\(remedy)" }
-        return isHosted ? text + "If it is private, \(logIn)." : text
-    }
-
-    private var failure: String { "the lookup of the tag failed: \(reason)\n\(remedy)" }
-    private var reason: String { String(error.description.trimmingPrefix("Error response from daemon: ")).printable }
-
-    private var logIn: String {
-        isHosted
-            ? "enter a valid registry login under Options. Each deployment needs it"
-            : "run `swarmctl login \(ImageReference(image)?.domain ?? "")` and deploy again with --with-registry-auth"
-    }
-
-    private var remedy: String {
-        switch (error.refusal, error.code) {
-        case (.limit?, _):
-            "The registry limits pulls. Deploy again later, or use a mirror. For a higher limit, \(logIn)."
-        case (.loginRefused?, _): "The login has expired or is wrong. To renew it, \(logIn)."
-        case (.loginRequired?, _): "Check the image's name. If it is private, \(logIn)."
-        case (nil, .notFound): "Check the image's name and tag, or push it, and deploy again."
-        case (nil, .unavailable): "Deploy again when the manager reaches the registry."
-        case (nil, _): "Correct that, and deploy again."
+        if let digest = new.digest(pinning: image) {
+            earlierImage = "service \(service) keeps its earlier image \(image)@\(digest)"
+        } else if new == deployed, !mayBeLoaded {
+            earlierImage = "the running tasks of service \(service) keep their earlier image \(image)"
         }
+    }
+
+    /// For each cause, a line for the services that keep an earlier image, and one for the images that stay bare tags.
+    ///
+    /// Docker's warning follows once, because scripts match it. The dashboard (`isHosted`) has no use for it.
+    static func lines(_ warnings: [LookupWarning], isQuiet: Bool, isHosted: Bool = false) -> [String] {
+        var lines: [String] = []
+        for (cause, group) in Dictionary(grouping: warnings, by: \.cause).sorted(by: { $0.key < $1.key }) {
+            let kept: [LookupWarning] = group.filter { $0.earlierImage != nil }
+            if let subject = kept.first?.earlierImage {
+                let others: [String] = kept.dropFirst().map(\.service)
+                let also: String = others.isEmpty ? "" : " (also \(WarningSummary.list(others)))"
+                lines.append(line(subject + also, kept, isHosted: isHosted))
+            }
+            let bare: [LookupWarning] = group.filter { $0.earlierImage == nil }
+            guard !bare.isEmpty, cause == .missing || !isQuiet else { continue }
+            let images: [String] = Set(bare.map(\.image)).sorted()
+            let names: String = (images.count == 1 ? "image " : "images ") + WarningSummary.list(images)
+            let subject: String =
+                cause == .missing ? "no node can pull \(names)" : "no digest is recorded for \(names)"
+            lines.append(line(subject, bare, isHosted: isHosted))
+        }
+        guard !isQuiet, !isHosted, let first = warnings.first(where: { $0.earlierImage == nil }) else { return lines }
+        return lines + [first.dockerText]
+    }
+
+    /// The warnings share a cause, and there is at least one.
+    private static func line(_ subject: String, _ warnings: [LookupWarning], isHosted: Bool) -> String {
+        let first: LookupWarning = warnings[0]
+        let reason: Substring = first.error.description.trimmingPrefix("Error response from daemon: ")
+        let domains: [String] = Set(warnings.compactMap { ImageReference($0.image)?.domain }).sorted()
+        let logIn: String =
+            isHosted
+            ? "enter a valid registry login under Options. Each deployment needs it"
+            : "run \(WarningSummary.list(domains.map { "`swarmctl login \($0)`" })) and deploy again with "
+                + "--with-registry-auth"
+        let remedy: String =
+            switch first.cause {
+            case .missing: "Check the image's name and tag, or push it, and deploy again."
+            case .loginRefused: "The login has expired or is wrong. To renew it, \(logIn)."
+            case .loginRequired: "Check the image's name. If it is private, \(logIn)."
+            case .limit: "Deploy again later, or use a mirror. For a higher limit, \(logIn)."
+            case .unreachable: "Deploy again when the manager reaches the registry."
+            case .other: "Correct that, and deploy again."
+            }
+        return "Warning: \(subject), because \(first.cause.text) (\(reason)). \(remedy)".printable
+    }
+
+    private var dockerText: String {
+        """
+        image \(image) could not be accessed on a registry to record
+        its digest. Each node will access \(image) independently,
+        possibly leading to different nodes running different
+        versions of the image.
+
+        """
     }
 }

@@ -26,7 +26,7 @@ enum StackImages {
             if when == "always" || when == "changed" && isChanged { wanted.insert(image) }
         }
         let lookups: [String: TagLookup] = try await lookUp(users.filter { wanted.contains($0.key) }, invocation)
-        var warnings: Set<String> = []
+        var failures: [LookupWarning] = []
         for index in specs.services.indices {
             let spec: ServiceSpec = specs.services[index].spec
             guard let image = spec.taskTemplate.containerSpec?.image, let lookup = lookups[image] else { continue }
@@ -34,15 +34,15 @@ enum StackImages {
             // What the file says of platforms is not for the registry to change.
             lookup.pin(&specs.services[index].spec.taskTemplate, over: deployed?.taskTemplate, keepsPlatforms: true)
             guard case .failed(let error) = lookup else { continue }
-            let warning: LookupWarning = LookupWarning(image: image, error: error, isHosted: invocation.hosted != nil)
             let new: ServiceSpec = deployed.map { spec.reconciled(with: $0, networks: state.networks) } ?? spec
-            if let text = warning.earlierImage(of: spec.name, deployed: deployed?.taskTemplate, new: new.taskTemplate) {
-                warnings.insert(text)
-            } else if !invocation.isOn("quiet") {
-                warnings.insert(warning.unpinned)
-            }
+            failures.append(
+                LookupWarning(
+                    image: image, error: error, service: spec.name, deployed: deployed?.taskTemplate,
+                    new: new.taskTemplate))
         }
-        for warning in warnings.sorted() { invocation.console.complain(warning) }
+        let lines: [String] = LookupWarning.lines(
+            failures, isQuiet: invocation.isOn("quiet"), isHosted: invocation.hosted != nil)
+        for line in lines { invocation.console.complain(line) }
     }
 
     private static func lookUp(

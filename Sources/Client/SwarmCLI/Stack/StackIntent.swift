@@ -38,22 +38,10 @@ struct StackIntent {
 
     /// What deploying the flags' files would do.
     static func deploying(_ invocation: Invocation) async throws -> StackIntent {
-        let builds = invocation.isOn("build")
-        var project = try StackSource.project(invocation, isTranslated: true, builds: builds)
-        let stack = try StackSource.name(project, invocation)
-        let images =
-            builds
-            ? project.takeBuilds(stack: stack, from: invocation.stackFiles, variableBytes: SecretFlag.bytes)
-            : (builds: [], warnings: [])
-        for warning in images.warnings { invocation.console.complain(warning.description) }
-        var specs = try StackSource.specs(project, stack: stack, invocation)
-        try await requireManager(invocation)
-        if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
-            let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
-            let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
-            for warning in specs.keepBehavior(of: deployed) { invocation.console.complain(warning.description) }
-        }
-        try await StackBuilds.run(images.builds, for: &specs, invocation)
+        let source: StackSource.Translated = try await StackSource.translated(invocation)
+        let (project, stack): (Project, String) = (source.project, source.name)
+        var specs: StackSpecs = source.specs
+        try await StackBuilds.run(source.builds, for: &specs, invocation)
         let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)

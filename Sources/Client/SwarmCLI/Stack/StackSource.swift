@@ -2,6 +2,7 @@ import Compose
 import FoundationEssentials
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// The flags that say which files make a stack, and what they make.
 enum StackSource {
@@ -17,7 +18,7 @@ enum StackSource {
 
     /// The flags' files, read and merged.
     ///
-    /// - Parameter isTranslated: whether `specs` follows, which then tells all errors together.
+    /// - Parameter isTranslated: whether a translation follows, which then reports all warnings and errors together.
     static func project(
         _ invocation: Invocation, interpolates: Bool = true, isTranslated: Bool = false, builds: Bool = false
     ) throws -> Project {
@@ -34,34 +35,59 @@ enum StackSource {
         options.builds = builds
         options.stack = invocation.arguments.first
         do throws(StackFileErrors) {
-            let project = try StackLoader.read(names, options, from: invocation.stackFiles)
+            var project = try StackLoader.read(names, options, from: invocation.stackFiles)
+            if builds { project.warnings.removeAll(where: \.isAboutUnusedBuild) }
+            guard !isTranslated else { return project }
             // Warnings come first: an unset variable often explains an error. Docker's `stack config` prints none.
-            if isTranslated || options.dialect != .docker {
-                var warnings = project.warnings.filter { !(builds && $0.isAboutUnusedBuild) }
-                if interpolates, !isTranslated { warnings += project.ignoredValues }
-                for line in project.notices + warnings.map(\.description) { invocation.console.complain(line) }
-            }
-            guard isTranslated || project.errors.isEmpty else { throw StackFileErrors(project.errors) }
+            if options.dialect != .docker { warn(of: project, interpolates ? project.ignoredValues : [], invocation) }
+            guard project.errors.isEmpty else { throw StackFileErrors(project.errors) }
             return project
         } catch {
             throw failure(error, options.dialect)
         }
     }
 
-    /// The project as the swarm's objects, its warnings told.
-    static func specs(_ project: Project, stack: String, _ invocation: Invocation) throws -> StackSpecs {
+    /// What the flags' files make of a stack.
+    struct Translated {
+        let project: Project
+        let name: String
         let specs: StackSpecs
+        let builds: [StackBuild]
+    }
+
+    /// The files as the swarm's objects. The warnings of all steps are printed together, also before an error.
+    static func translated(_ invocation: Invocation) async throws -> Translated {
+        var project: Project = try project(invocation, isTranslated: true, builds: invocation.isOn("build"))
+        var (builds, warnings): ([StackBuild], [Diagnostic]) = ([], [])
+        defer { warn(of: project, warnings, invocation) }
+        let name: String = try name(project, invocation)
+        if invocation.isOn("build") {
+            (builds, warnings) = project.takeBuilds(
+                stack: name, from: invocation.stackFiles, variableBytes: SecretFlag.bytes)
+        }
+        var specs: StackSpecs
         do throws(StackFileErrors) {
-            specs = try project.specs(stack: stack, from: invocation.stackFiles)
+            specs = try project.specs(stack: name, from: invocation.stackFiles)
         } catch {
             throw failure(error, project.dialect)
         }
-        for warning in specs.warnings { invocation.console.complain(warning.description) }
-        return specs
+        warnings += specs.warnings
+        try await StackIntent.requireManager(invocation)
+        if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
+            let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
+            warnings += specs.keepBehavior(of: try await invocation.client.services(filters: [label]).map(\.spec))
+        }
+        return Translated(project: project, name: name, specs: specs, builds: builds)
+    }
+
+    private static func warn(of project: Project, _ later: [Diagnostic], _ invocation: Invocation) {
+        for line in WarningSummary.lines(project.warnings + later) + project.notices {
+            invocation.console.complain(line)
+        }
     }
 
     /// The stack's name: the argument, else what the file says.
-    static func name(_ project: Project, _ invocation: Invocation) throws -> String {
+    private static func name(_ project: Project, _ invocation: Invocation) throws -> String {
         if let name = invocation.arguments.first { return name }
         guard let name = project.name, !name.isEmpty else {
             throw CommandFailure(

@@ -91,6 +91,11 @@ is "the new image" VERSION=2 "$(ctl service exec limits_app env | grep VERSION)"
 echo "== a missing tag, a missing login and an expired login"
 publish 3
 on_third=(--restart-delay 1s --constraint node.hostname==node3)
+echo "services: {a: {image: '$host/app:typo'}, b: {image: '$host/none:1'}, c: {image: '$host/app:typo'}}" >"$work/typo.yml"
+ctl stack deploy --dry-run -q --with-registry-auth -c "$work/typo.yml" typo 2>"$work/out" >/dev/null
+says "pull images $host/app:typo, $host/none:1, because the registry has no such tag"
+ctl stack deploy --dry-run -c "$work/typo.yml" typo 2>"$work/out" >/dev/null
+says "because the registry needs a login"
 create missing --with-registry-auth "${on_third[@]}" $host/app:typo sleep 999
 eventually 30 "the missing tag" explains missing 'registry does not have it'
 create anonymous "${on_third[@]}" $image sleep 999

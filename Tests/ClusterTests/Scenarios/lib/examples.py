@@ -16,7 +16,10 @@ QUERY = re.compile(
     r"^(curl|dig) |^(swarmctl|docker)( \w+){0,2} (ls|ps|status|inspect|explain|doctor|logs|history|services|runs)\b"
 )
 # The test bed reaches no registry.
-NO_REGISTRY = re.compile(r"^image \S+ could not be accessed on a registry.*?versions of the image\.\n+", re.M | re.S)
+NO_REGISTRY = re.compile(
+    r"^Warning: no digest is recorded for [^\n]*\n|^image \S+ could not be accessed on a .*?versions of the image\.\n+",
+    re.M | re.S,
+)
 # What differs from run to run. Counts, ports, states and names do not.
 VARYING = {
     "TIME": r"\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:[\d.]+)?(Z| ?[+-]\d\d:?\d\d)?( UTC)?)?|\b\d\d:\d\d:\d\d(\.\d+)?",

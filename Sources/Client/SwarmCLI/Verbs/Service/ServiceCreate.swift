@@ -1,3 +1,4 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -17,6 +18,7 @@ extension ServiceVerbs {
         _ = try creation.spec()
         creation.references = try await ReferenceLookup.resolve(flags, suffix: "", client)
         var spec = try creation.spec()
+        StrayLabels.warn(invocation, suffix: "")
         let image = invocation.arguments.first
         let auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
         var doubt: String?
@@ -41,7 +43,7 @@ extension ServiceVerbs {
 
     static let update = Command(
         "update", "Update a service", usage: "[OPTIONS] SERVICE", arguments: .exactly(1),
-        flags: ServiceFlags.update
+        flags: ServiceFlags.update + [Rehearsal.dryRunFlag]
     ) { invocation in
         let (client, flags) = (invocation.client, invocation.flags)
         let name = invocation.arguments[0]
@@ -53,12 +55,16 @@ extension ServiceVerbs {
             guard !flags.isAnySet(others) else {
                 throw CommandFailure("other flags may not be combined with --rollback")
             }
+            if flags.isOn("dry-run") {
+                return try await Rehearsal.dryRun([.rollBackService(name: service.spec.name)], invocation)
+            }
             try await rollBack(
                 service, invocation, query: ["registryAuthFrom": "spec", "rollback": "previous"])
         } else {
             var change = ServiceChange(flags: flags, environment: invocation.environment)
             change.references = try await ReferenceLookup.resolve(flags, suffix: "-add", client)
             var spec = try change.apply(to: service.spec)
+            StrayLabels.warn(invocation, suffix: "-add")
             var query: Query = ["registryAuthFrom": "spec"]
             var (auth, doubt): (String?, String?)
             if flags.isOn("with-registry-auth") {
@@ -72,6 +78,10 @@ extension ServiceVerbs {
                 } else {
                     doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation, over: service.spec)
                 }
+            }
+            if flags.isOn("dry-run") {
+                if let doubt { invocation.console.complain(doubt) }
+                return try await Rehearsal.dryRun([.service(spec: spec)], invocation)
             }
             let warnings = try await ServiceUpdater.update(
                 service, to: spec, query: query, registryAuth: auth, using: client)
@@ -155,8 +165,8 @@ enum ImagePinning {
             task.containerSpec?.image = old.containerSpec?.image
             task.placement?.platforms = old.placement?.platforms
         }
-        let warning = LookupWarning(image: image, error: error)
-        return warning.earlierImage(of: deployed?.name ?? "", deployed: old, new: task)
-            ?? (invocation.isOn("quiet") ? nil : warning.unpinned)
+        let warning = LookupWarning(image: image, error: error, service: deployed?.name ?? "", deployed: old, new: task)
+        let lines = LookupWarning.lines([warning], isQuiet: invocation.isOn("quiet"))
+        return lines.isEmpty ? nil : lines.joined(separator: "\n")
     }
 }
