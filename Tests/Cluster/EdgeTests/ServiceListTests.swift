@@ -35,6 +35,14 @@ import Testing
         #expect(weights.count == 5 && weights[3...].reduce(0, +) * 10 == weights.reduce(0, +))
     }
 
+    @Test(arguments: ["true", "false"]) mutating func `each server has the port of its version`(usesVIP: String) throws
+    {
+        edge.site("shop_web", ["a.example.com"], ["swarm.lbswarm": usesVIP])
+        var backends = Backends(stable: Array(addresses[..<3]), virtualIP: IPv4Address(9))
+        backends.ports = [addresses[0]: [8080], addresses[1]: [80]]
+        #expect(try servers(backends).map { $0["services.web.loadbalancer.server.port"] } == ["8080", "80", "80"])
+    }
+
     @Test mutating func `services that use the same names keep their own objects`() throws {
         let login = ["http.routers.web.middlewares": "login@swarm", "http.middlewares.login.basicauth.users": "x"]
         edge.site("shop_web", ["a.example.com"], login)

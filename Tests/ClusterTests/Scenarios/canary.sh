@@ -102,4 +102,20 @@ completed() { [ "$(ctl service inspect --format '{{.UpdateStatus.State}}' s_web)
 eventually 30 "the promotion to complete" completed
 ctl stack rollback s >/dev/null
 eventually 30 "the stack's first version again" only 1 a
+ctl service rm s_web >/dev/null
+
+echo "== a changed target port follows each task's version"
+# Each version listens only on its own port, and answers with it. A refused connection adds a line of its own.
+answers() { [ "$(versions "$1" 40 2>&1 | sort -u | paste -sd ' ')" = "$2" ]; }
+# shellcheck disable=SC2016 # The container expands the variable.
+ctl service create -q --no-resolve-image --name web --replicas 2 -p 8080:80 --env PORT=80 --stop-grace-period 0s \
+  --update-monitor 1s --rollback-monitor 1ms --update-delay 1h --update-order start-first \
+  busybox:latest sh -c 'mkdir -p /www; echo $PORT >/www/version; exec httpd -f -p $PORT -h /www' >/dev/null
+ctl service update -d --env-add PORT=81 --publish-rm 80 --publish-add 8080:81 web >/dev/null
+for node in 1 2 3; do eventually 30 "both versions through node $node" answers "$node" "80 81"; done
+ctl service rollback -d web >/dev/null
+eventually 30 "the old version alone" answers 1 80
+eventually 30 "the rollback of the port" says '^rollback completed$'
+ctl service update -d --canary-steps 50%:manual --env-add PORT=82 --publish-rm 80 --publish-add 8080:82 web >/dev/null
+eventually 30 "the canary on its own port" answers 2 "80 82"
 is_consistent 1

@@ -48,6 +48,20 @@ import Testing
         }
     }
 
+    @Test func `a task of another version is translated to its own port, on that published port only`() {
+        var ports = [8080, 8081].map {
+            PublishedPort(
+                transport: .tcp, publishedPort: $0, targetPort: 81, mode: .ingress, backends: addresses(1..<4))
+        }
+        ports[0].otherTargets = [ports[0].backends[1]: 80]
+        let text = GatewayTable(uplink: Uplink(number: 0), translatesEgress: true, forwarded: ports).replacement()
+            .creation
+        let all = ports[0].backends
+        #expect(text.contains("meta mark map { 1 : \(all[1]) } : 80\n"))
+        #expect(text.contains("meta mark map { 0 : \(all[0]), 2 : \(all[2]) } : 81\n"))
+        #expect(text.contains("numgen inc mod 3 map { 0 : \(all[0]), 1 : \(all[1]), 2 : \(all[2]) } : 81\n"))
+    }
+
     @Test func `both tables clear the mark before any rule can end their last chain`() {
         let gateway = GatewayTable(uplink: Uplink(number: 0), translatesEgress: true)
         for table in [gateway.replacement(), BalancerTable(gateway: IPv4Address(9)).replacement()] {

@@ -150,6 +150,19 @@ struct VerdictTests {
         #expect(try swarm.task("web.2").spec.containerSpec?.image == "app:1")
     }
 
+    @Test mutating func `a renamed service names the old one, the storage and the remedy`() throws {
+        for name in ["old", "web"] {
+            swarm.create(name) { spec in
+                spec.taskTemplate.containerSpec?.mounts = [Mount(type: "bind", source: "/srv/db", target: "/data")]
+                spec.labels = name == "web" ? [OldServiceWait.label: "old"] : [:]
+            }
+        }
+        #expect(try verdict() == "down awaits-old-service")
+        let finding = try swarm.finding("awaits-old-service")
+        #expect(finding.message == "task web.1 waits for the removal of service old, which has path /srv/db")
+        #expect(finding.remedies.map { $0.contains("swarmctl service rm old") } == [true])
+    }
+
     @Test func `a new target is warned of where start-first cannot hide it from older nodes`() {
         let old = ServiceSpec(endpointSpec: EndpointSpec(ports: [PortConfig(targetPort: 80, publishedPort: 8080)]))
         var new = old
