@@ -170,7 +170,7 @@ def step_rollback() -> None:
     reach("From")
     browser.type(DOWN)
     browser.see("dialog .equivalent", "swarmctl stack diff ledger 1 3")
-    assert browser.texts("dialog .plan dt") == ["Env[NOTE]"]
+    assert browser.texts("dialog .plan dt") == ["environment[NOTE]"]
     browser.type(ESCAPE)
     press("Roll back to revision 1")
     browser.see("dialog .plan del", MARKUP)
