@@ -14,7 +14,7 @@ import Testing
     }
 
     /// Where the table's value is the default.
-    private static let values = [
+    static let values = [
         "services.a.profiles": "[p]", "services.a.deploy.update_config.parallelism": "2",
         "services.a.deploy.rollback_config.parallelism": "2", "networks.n.driver": "bridge",
         "include.0.project_directory": "sub",
@@ -33,17 +33,24 @@ import Testing
         ("volumes", "a: {image: x}", "a: {image: x, volumes: [{type: volume, source: v, target: /v}]}"),
     ]
 
-    private static let files = [
+    static let files = [
         "/p/a.env": "A='1'\n", "/p/f": "content",
         "/p/b.yml": "services: {b: {image: y, hostname: 'h${A:-}', volumes: ['./d:/d']}}\n",
     ]
 
-    private func deploy(_ path: String, _ value: String) throws -> (deployed: Deployed, warned: [String]) {
-        let text = Self.surroundings.filter { path.hasPrefix($0.prefix) }.reduce(KeyTests.file(path, value)) {
+    static func text(_ path: String, _ value: String) -> String {
+        surroundings.filter { path.hasPrefix($0.prefix) }.reduce(KeyTests.file(path, value)) {
             $0.replacing($1.old, with: $1.new)
         }
-        let project = try load(text, files: Self.files)
-        let specs = try project.specs(stack: "st", from: FilesInMemory(Self.files))
+    }
+
+    static func translate(_ text: String) throws -> (project: Project, specs: StackSpecs) {
+        let project = try load(text, files: files)
+        return (project, try project.specs(stack: "st", from: FilesInMemory(files)))
+    }
+
+    private func deploy(_ path: String, _ value: String) throws -> (deployed: Deployed, warned: [String]) {
+        let (project, specs) = try Self.translate(Self.text(path, value))
         let deployed = Deployed(
             name: project.name, networks: specs.networks, secrets: specs.secrets, configs: specs.configs,
             services: specs.services)

@@ -88,14 +88,13 @@ import Testing
         #expect(
             try plan(text).lines == [
                 "~ service st_web (tasks restart)",
-                "    Labels[com.docker.stack.image]: nginx:1 -> nginx:2",
-                "    Mode.Replicated.Replicas: 2 -> 5",
-                "    TaskTemplate.ContainerSpec.Env[A]: 1 -> 3",
-                "    TaskTemplate.ContainerSpec.Env[B]: 2 -> (none)",
-                "    TaskTemplate.ContainerSpec.Env[C]: (none) -> 4",
-                "    TaskTemplate.ContainerSpec.Image: nginx:1@sha256:\(String(repeating: "a", count: 64)) -> nginx:2",
+                "    deploy.replicas: 2 -> 5",
+                "    environment.A: 1 -> 3",
+                "    environment.B: 2 -> (none)",
+                "    environment.C: (none) -> 4",
+                "    image: nginx:1@sha256:\(String(repeating: "a", count: 64)) -> nginx:2",
                 // Found out with the old image's digest; whoever pins the new one finds out its own.
-                "    TaskTemplate.Placement.Platforms: [{Architecture: amd64, OS: linux}] -> (none)",
+                "    platform: [linux/amd64] -> (none)",
             ])
     }
 
@@ -104,7 +103,7 @@ import Testing
         let plan = try plan(text)
         #expect(
             plan.lines == [
-                "~ service st_web", "    Labels[l]: 1 -> 2", "    Mode.Replicated.Replicas: 2 -> 0",
+                "~ service st_web", "    deploy.labels.l: 1 -> 2", "    deploy.replicas: 2 -> 0",
             ])
         let state = deployed(try specs(Self.file, files: Self.files))
         let old = try #require(state.services.first { $0.spec.name == "st_web" }).spec
@@ -138,10 +137,10 @@ import Testing
         #expect(
             try plan(text).lines == [
                 "= network st_front (kept as it is: a network cannot be changed)",
-                "    Attachable: true -> (none)",
-                "    Internal: (none) -> true",
-                "~ secret st_s", "    Labels[a]: (none) -> b",
-                "± config st_c", "    Data: 5 bytes -> 6 bytes",
+                "    attachable: true -> (none)",
+                "    internal: (none) -> true",
+                "~ secret st_s", "    labels.a: (none) -> b",
+                "± config st_c", "    content: 5 bytes -> 6 bytes",
             ])
     }
 
@@ -176,8 +175,8 @@ import Testing
         let text = Self.file.replacing("replicas: 2, labels", with: "mode: global, labels")
         #expect(
             try plan(text).lines == [
-                "± service st_web (another mode: removed, then created)", "    Mode.Global: (none) -> {}",
-                "    Mode.Replicated.Replicas: 2 -> (none)",
+                "± service st_web (another mode: removed, then created)", "    deploy.mode: replicated -> global",
+                "    deploy.replicas: 2 -> (none)",
             ])
     }
 

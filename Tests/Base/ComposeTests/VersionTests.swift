@@ -101,7 +101,7 @@ import Testing
         let plan = StackPlan(next, over: state)
         #expect(
             plan.lines.prefix(3) == [
-                "± config st_c (version st_c.2)", "    Data: 3 bytes -> 5 bytes",
+                "± config st_c (version st_c.2)", "    content: 3 bytes -> 5 bytes",
                 "~ service st_web (tasks restart)",
             ])
         #expect(plan.changes.first?.object == "st_c.2")

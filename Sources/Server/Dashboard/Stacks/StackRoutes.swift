@@ -1,5 +1,6 @@
 import Compose
 import EngineHTTP
+import FoundationEssentials
 import NIOHTTP1
 import Store
 import SwarmCore
@@ -26,7 +27,8 @@ struct StackRoutes: Sendable {
             let stack: StoredStack = try existing(request, await source.read())
             let plan: StackPlan = try stack.revision(request.value("from") ?? "")
                 .plan(to: stack.revision(request.value("to") ?? ""))
-            return try .report(StoredValues(stack.sources).hidden(in: JSONValue(encoding: plan)))
+            let json: JSONValue = try JSONValue(parsing: Array(JSONEncoder().encode(plan))).sortedByKey
+            return try .report(StoredValues(stack.sources).hidden(in: json))
         }
         router.on(.GET, "/swarmd/stacks/{name}/source", access: .environment, stacks: .filtered) { request in
             try .report(StoredStack(request.ownStack(), in: await source.read()).editableSource)

@@ -98,7 +98,7 @@ finds 'gets 3 instead of 9' "$CLUSTER_DIR/warning" || fail "no warning for a cou
 echo "a stated count is the new starting point"
 counted=("${files[@]}" -c "$parts/autoscaling/counted.yml")
 { ctl stack plan "${counted[@]}" scaled 2>&1 || true; } >"$CLUSTER_DIR/plan"
-[ "$(grep -cE 'Replicas: 1 -> 2|each deployment resets' "$CLUSTER_DIR/plan")" = 2 ] || fail "$(cat "$CLUSTER_DIR/plan")"
+[ "$(grep -cE 'deploy.replicas: 1 -> 2|each deployment resets' "$CLUSTER_DIR/plan")" = 2 ] || fail "$(cat "$CLUSTER_DIR/plan")"
 docker stack deploy "${counted[@]}" scaled 2>&1 | finds 'resets its count from 1 to 2' || fail "no warning for a reset"
 is "the warnings of docker service scale" "" "$(docker service scale --detach scaled_web=0 2>&1 >/dev/null)"
 docker stack deploy "${files[@]}" scaled >/dev/null 2>&1
