@@ -251,7 +251,8 @@ extension Checker {
     /// The row that a key follows; nil when it is refused or passed over.
     private mutating func row(_ entry: Value.Entry, _ shape: ObjectShape, _ path: Path) -> Row? {
         guard let row = shape[entry.key] else {
-            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false) {
+            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false)
+            {
                 return Row(key: entry.key, shape: .anything)
             }
             if shape.isOpenInDocker {

@@ -281,7 +281,8 @@ extension StackLoader {
         service["environment"] = Value(.map(merged), at: position)
     }
 
-    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry] {
+    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry]
+    {
         guard let name = file.string ?? file["path"]?.string else { return [] }
         let full = FilePath.resolve(name, from: context.directory, home: options.home)
         if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }
