@@ -1,5 +1,5 @@
-import Store
-import SwarmModel
+package import Store
+package import SwarmModel
 
 /// A task with the sidecars that it needs. The stop of any of them takes it out of traffic.
 struct TaskUnit {
@@ -36,7 +36,7 @@ struct TaskUnit {
 
 extension ObjectStore {
     /// A task that has lost a sidecar only seems to serve, until its node reports.
-    func servesWithSidecars(_ task: SwarmTask) -> Bool {
+    package func servesWithSidecars(_ task: SwarmTask) -> Bool {
         task.isServing(on: nodes[task.nodeID ?? ""]) && hasSidecars(task)
     }
 

@@ -20,12 +20,23 @@ package struct DataRisks {
             guard let old = store.services[new.id] else { return verdicts.flatMap(\.warnings) }
             let former: [MountVerdict] = MountJudge(old, in: store).verdicts()
             let known: Set<String> = Set(former.flatMap(\.warnings))
-            let losses: [String] = former.filter(\.holdsData).compactMap { verdict in
-                loss(of: verdict, becoming: verdicts.first { $0.path == verdict.path }, from: old, to: new)
-            }
-            return losses.map { "service \(new.spec.name): \($0)" }
+            return losses(from: (old, former), to: (new, verdicts))
                 + verdicts.flatMap(\.warnings).filter { !known.contains($0) }
         }
+    }
+
+    /// Those of a changed service's warnings that tell of data which its tasks no longer get.
+    package func losses(of service: Service, in after: ObjectStore) -> [String] {
+        guard let old = store.services.named(service.spec.name) else { return [] }
+        return losses(
+            from: (old, MountJudge(old, in: store).verdicts()), to: (service, MountJudge(service, in: after).verdicts())
+        )
+    }
+
+    private func losses(from old: (Service, [MountVerdict]), to new: (Service, [MountVerdict])) -> [String] {
+        old.1.filter(\.holdsData).compactMap { verdict in
+            loss(of: verdict, becoming: new.1.first { $0.path == verdict.path }, from: old.0, to: new.0)
+        }.map { "service \(new.0.spec.name): \($0)" }
     }
 
     /// For a node that is about to be removed, or else drained.

@@ -1,0 +1,144 @@
+import APITypes
+import Orchestration
+import Reports
+import Store
+import SwarmCore
+import SwarmModel
+
+/// What a rehearsed change does to the tasks of one service.
+struct TaskEffects {
+    let name: String
+    let swarm: RehearsedSwarm
+    let audience: Explainer.Audience
+
+    private var trace: RehearsalTrace { swarm.trace }
+    private var old: Service? { trace.before.services.named(name) }
+
+    /// `isFinal` is false if the swarm has not come to rest.
+    func findings(isFinal: Bool) -> [RehearsalReport.Finding] {
+        guard let service = swarm.store.services.named(name) else {
+            guard trace.before.serves(name) else { return [] }
+            return [finding(.harm, .removal, "service \(name) is removed, although it serves")]
+        }
+        let events: [RehearsalReport.Finding?] = [
+            outage(of: service, isFinal: isFinal), preemption, restart(of: service),
+        ]
+        return events.compactMap(\.self) + (isFinal ? waits(of: service) : [])
+    }
+
+    private func finding(_ severity: RehearsalReport.Severity, _ kind: RehearsalReport.Kind, _ text: String)
+        -> RehearsalReport.Finding
+    {
+        RehearsalReport.Finding(severity, kind, services: [name], text)
+    }
+
+    private func outage(of service: Service, isFinal: Bool) -> RehearsalReport.Finding? {
+        guard trace.interrupted.contains(name) else { return nil }
+        guard !isFinal || swarm.store.serves(name) else {
+            return finding(.harm, .outage, "service \(name) is left with no serving task")
+        }
+        return finding(.harm, .outage, "service \(name) has a time with no serving task" + cause(service))
+    }
+
+    private func cause(_ service: Service) -> String {
+        let spec: ServiceSpec = service.spec
+        if old?.id != service.id { return ", because it is removed and then created again" }
+        if trace.preempted[name] != nil { return ", because it is preempted" }
+        guard trace.written.contains(name), !spec.isSidecar else { return ", until a new one has started" }
+        if let storage = spec.exclusiveStorage.first { return ", because \(storage) has one writer at a time" }
+        guard !spec.startsFirst else { return ", until a new one has started" }
+        let remedy: String =
+            trace.before.servingTasks(of: name).count > 1
+            ? "update fewer tasks at a time (parallelism)" : "set the update order start-first, or run two replicas"
+        return ", because old tasks stop before new ones serve. To avoid that, \(remedy)"
+    }
+
+    private var preemption: RehearsalReport.Finding? {
+        guard let victims = trace.preempted[name] else { return nil }
+        let others: Set<String> = Set(
+            victims.values.compactMap { swarm.store.services[$0] }.map {
+                audience.seesService($0) ? $0.spec.name : "a service of another stack"
+            })
+        let count: String = Wording.count(victims.count, "task")
+        return finding(
+            .harm, .preemption, "service \(name) gives up \(count) to make room for \(Wording.list(others.sorted()))")
+    }
+
+    private func restart(of service: Service) -> RehearsalReport.Finding? {
+        guard let count = trace.stopped[name] else { return nil }
+        let (former, last): ([SwarmTask], [SwarmTask]) = (
+            trace.before.servingTasks(of: name), swarm.store.servingTasks(of: name)
+        )
+        let started: [SwarmTask] = last.filter { !trace.before.tasks.contains($0.id) }
+        var text: String = "service \(name) \(started.isEmpty ? "stops" : "restarts") \(Wording.count(count, "task"))"
+        // An update may choose other nodes than its rehearsal did, and that is no news.
+        if !trace.written.contains(name), !started.isEmpty {
+            let nodes: Set<String> = Set(started.compactMap { swarm.store.nodes[$0.nodeID ?? ""]?.displayName })
+            text += " on \(Wording.list(nodes.sorted(by: Wording.precedes)))"
+        }
+        if let primary = former.first(where: { $0.role == .primary }), !last.contains(where: { $0.id == primary.id }) {
+            text += ", and its clients must connect to a new primary"
+        }
+        return finding(.note, .restart, text)
+    }
+
+    /// What `explain` would say of the service afterwards.
+    private func waits(of service: Service) -> [RehearsalReport.Finding] {
+        let serving: Int = swarm.store.servingTasks(of: name).count
+        let wanted: Int = service.spec.isGlobal ? 0 : Int(clamping: swarm.store.replicas(of: service.spec))
+        let isShort: Bool = serving < min(wanted, trace.before.servingTasks(of: name).count)
+        let context: ExplainContext = context(swarm.store, at: swarm.time)
+        let survey: ServiceSurvey = ServiceSurvey(of: service, in: swarm.store, at: swarm.time)
+        var (pending, others): ([ExplainFinding], [ExplainFinding]) = Self.waits(of: service, context)
+        others += StopFindings(service: service, context: context).findings()
+        if let status = service.updateStatus, status != old?.updateStatus, status.state != "completed",
+            !(status.isRollback && !status.isInProgress && !status.isPaused && trace.unplaced[service.id] == nil)
+        {
+            // After its deadline, an update no longer shows the task that found no node.
+            if pending.isEmpty, !status.isInProgress, let (store, time) = trace.unplaced[service.id],
+                let then = store.services[service.id]
+            {
+                pending = Self.waits(of: then, self.context(store, at: time)).pending
+            }
+            if pending.isEmpty || !status.isInProgress {
+                others += UpdateFindings(service: service, survey: survey, context: context).findings
+            }
+        }
+        var found: [RehearsalReport.Finding] =
+            pending.map { finding(isShort ? .harm : .warning, .pending, sentence($0)) }
+            + others.map { finding(isShort && pending.isEmpty ? .harm : .warning, .waiting, sentence($0)) }
+        if service.spec.isGlobal, !service.spec.isJob, survey.liveTasks(of: service.id, in: swarm.store).isEmpty {
+            found.append(finding(.warning, .waiting, "service \(name) is global, but no available node suits it"))
+        }
+        return found
+    }
+
+    private func context(_ store: ObjectStore, at time: Timestamp) -> ExplainContext {
+        ExplainContext(store: store, now: time, audience: audience, listsAll: false)
+    }
+
+    private static func waits(of service: Service, _ context: ExplainContext)
+        -> (pending: [ExplainFinding], others: [ExplainFinding])
+    {
+        let survey: ServiceSurvey = ServiceSurvey(of: service, in: context.store, at: context.now)
+        let tasks: [SlottedTask] = survey.liveTasks(of: service.id, in: context.store).filter {
+            $0.task.isWanted && $0.task.status.state < .running
+        }
+        let findings: WaitFindings = WaitFindings(context: context)
+        return (
+            findings.findings(tasks.filter { $0.task.status.state < .assigned }),
+            findings.findings(tasks.filter { $0.task.status.state >= .assigned && !$0.task.isStandby })
+        )
+    }
+
+    /// The message with its nearest cause and its first remedy.
+    private func sentence(_ finding: ExplainFinding) -> String {
+        let nearest: String? = finding.nodeGroups.first?.nodes.first.map { node in
+            "\(node.name): " + node.checks.filter { !$0.isPassed }.map(\.detail).joined(separator: "; ")
+        }
+        func withoutStop(_ text: String) -> String { text.hasSuffix(".") ? String(text.dropLast()) : text }
+        let cause: String = (nearest ?? finding.details.first).map { " (\(withoutStop($0)))" } ?? ""
+        let remedy: String = finding.remedies.first.map { ". " + withoutStop($0) } ?? ""
+        return "service \(name): \(finding.message)\(cause)\(remedy)"
+    }
+}
