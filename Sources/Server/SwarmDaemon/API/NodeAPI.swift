@@ -50,21 +50,30 @@ struct NodeAPI: ControlPlane {
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
         default:
-            if request.changesServiceSpec { try await OwnPorts.check(request, on: node) }
-            var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
-            if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.startsFirst,
-                let old = await snapshot().services[id]?.spec, let warning = TargetChange.warning(from: old, to: new)
-            {
-                warnings.append(warning)
-            }
+            var warnings: [String] = try await review(request)
             let response = try await write(request, as: principal)
             if let spec = request.deployedSpec {
-                for feature in node.features { warnings += await feature.warnings(about: spec, self) }
+                for feature in node.features { warnings += await feature.warnings(about: spec, rehearsedIn: nil, self) }
             }
             if case .created(let id, let others) = response { return .created(id, warnings: others + warnings) }
             guard !warnings.isEmpty, case .updateService(let id, _, _, _) = request else { return response }
             return .created(id, warnings: warnings)
         }
+    }
+
+    /// The checks that the leader cannot make. It returns warnings, and changes nothing.
+    func review(_ request: ControlRequest) async throws(SwarmError) -> [String] {
+        guard request.changesServiceSpec else { return [] }
+        try await OwnPorts.check(request, on: node)
+        var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
+        if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.startsFirst {
+            let store: ObjectStore = await snapshot()
+            let old: ServiceSpec? = store.services[id]?.spec
+            if let warning = old.flatMap({ TargetChange.warning(from: $0, to: new, at: store.featureLevel) }) {
+                warnings.append(warning)
+            }
+        }
+        return warnings
     }
 
     private func write(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {

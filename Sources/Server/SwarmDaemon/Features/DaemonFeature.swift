@@ -39,11 +39,14 @@ protocol DaemonFeature: Sendable {
     /// Sees a client's request before it is submitted, and returns the principal to submit it as.
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
         -> Principal
+    /// The same for a request that is only rehearsed. It must change nothing.
+    nonisolated func willRehearse(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
+        -> Principal
     /// Submits a request in the node's place, or returns nil.
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
         -> ControlResponse?
-    /// What the client should know about a spec that has just been stored.
-    nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String]
+    /// What the client should know about a spec that has just been stored, in the swarm or in a rehearsal's copy.
+    nonisolated func warnings(about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI) async -> [String]
     /// Refuses or changes a standalone container, or the base image of a build.
     func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest
     /// Its part of `swarmctl doctor`.
@@ -76,7 +79,9 @@ extension DaemonFeature {
     func stop() async {}
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal { principal }
     nonisolated func submit(_ request: ControlRequest, as principal: Principal) async -> ControlResponse? { nil }
-    nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] { [] }
+    nonisolated func willRehearse(_ request: ControlRequest, as principal: Principal) async -> Principal { principal }
+    nonisolated func warnings(about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI) async -> [String]
+    { [] }
     func admit(_ request: ContainerRequest, images: any ImageStore) async -> ContainerRequest { request }
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] { [] }
     func addMetrics(to page: inout MetricsPage) {}

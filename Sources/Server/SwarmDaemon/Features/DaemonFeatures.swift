@@ -35,6 +35,7 @@ enum DaemonFeatures {
         DataPathFeature.self,
         HostPortsFeature.self,
         ExplainRoute.self,
+        RehearsalRoutes.self,
         // Its map shows what the network policies refuse.
         DashboardServer.self,
         StackFeature.self,

@@ -48,14 +48,18 @@ struct EdgeFeature: DaemonFeature {
     func tick() { refusals.check() }
     func swarmErased() { agent.stop() }
 
-    /// The edge's tasks get every private key.
     nonisolated func willSubmit(
         _ request: ControlRequest, as principal: Principal
     ) async throws(SwarmError) -> Principal {
-        guard principal.role < .admin else {
-            if case .removeService(let id) = request { try await store.saveIfEdge(id) }
-            return principal
-        }
+        if principal.role >= .admin, case .removeService(let id) = request { try await store.saveIfEdge(id) }
+        return try await willRehearse(request, as: principal)
+    }
+
+    /// The edge's tasks get every private key.
+    nonisolated func willRehearse(
+        _ request: ControlRequest, as principal: Principal
+    ) async throws(SwarmError) -> Principal {
+        guard principal.role < .admin else { return principal }
         var specs: [ServiceSpec?] = []
         switch request {
         case .createService(let spec, _): specs = [spec]
@@ -67,10 +71,13 @@ struct EdgeFeature: DaemonFeature {
         throw SwarmError(.permissionDenied, "\(principal) cannot change the edge's service: that needs an admin")
     }
 
-    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
+    @concurrent nonisolated func warnings(
+        about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI
+    ) async -> [String] {
         let labels: [[String: String]?] = [spec.labels, spec.taskTemplate.containerSpec?.labels]
         guard labels.contains(where: { $0?.keys.contains(where: RouteLabels.isTraefik) == true }) else { return [] }
-        var review: RouteReview = RouteReview(await view.store)
+        let current: ObjectStore = await view.store
+        var review: RouteReview = RouteReview(copy ?? current)
         return review.review(spec).problems.map {
             "service \(spec.name)" + ($0.extent == .warning ? ": " : " has a route that will not work: ") + $0.sentence
         }

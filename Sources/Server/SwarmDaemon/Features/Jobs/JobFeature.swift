@@ -17,4 +17,10 @@ struct JobFeature: DaemonFeature {
     {
         request.changesServiceSpec ? try await zones.addingRules(to: principal, for: request) : principal
     }
+
+    nonisolated func willRehearse(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
+        -> Principal
+    {
+        try await willSubmit(request, as: principal)
+    }
 }

@@ -77,7 +77,9 @@ final class ClusterPeering: DaemonFeature {
         return await PeerStatus.findings(api, listenError: listenError)
     }
 
-    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
+    @concurrent nonisolated func warnings(
+        about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI
+    ) async -> [String] {
         guard !spec.options.peerShare.isEmpty else { return [] }
         return ShareStatus.warnings(about: spec, in: await api.snapshot())
     }

@@ -2,6 +2,7 @@ import Dispatching
 import EngineHTTP
 import Logging
 import Overlay
+import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -34,7 +35,9 @@ final class ScrapeFeature: DaemonFeature {
     func start(on host: DaemonHost) async { streams = host.api.node.feature(PeerStreams.self)?.client }
     func swarmErased() { update(DesiredNetworking()) }
 
-    nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
+    nonisolated func warnings(
+        about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI
+    ) async -> [String] {
         let start: String = "the monitoring stack cannot scrape service \(spec.name): "
         guard let labels = ScrapeLabels(spec.labels) else {
             let isMisplaced: Bool = ScrapeLabels(spec.taskTemplate.containerSpec?.labels) != nil

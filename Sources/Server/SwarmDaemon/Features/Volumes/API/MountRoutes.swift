@@ -36,11 +36,11 @@ struct MountRoutes: Sendable {
 
     /// What the leader cannot know of a service that has just been written: the volumes of an image that no task has
     /// run yet, what the nodes have under its volumes' names, and the snapshots at its target.
-    func warnings(about spec: ServiceSpec) async -> [String] {
+    func warnings(about spec: ServiceSpec, rehearsedIn copy: ObjectStore?) async -> [String] {
         let paths: [String] = await imageVolumes(of: spec)
-        guard !paths.isEmpty || spec.options.backupTarget != nil, let store = try? await api.read(),
-            let service = store.services.named(spec.name)
-        else { return [] }
+        guard !paths.isEmpty || spec.options.backupTarget != nil else { return [] }
+        let current: ObjectStore? = copy != nil ? copy : try? await api.read()
+        guard let store = current, let service = store.services.named(spec.name) else { return [] }
         let known: [String] = MountJudge(service, in: store).verdicts().flatMap(\.warnings)
         let found: [MountVerdict] = MountJudge(service, in: await withExternalVolumes(of: service, store)).verdicts(
             imageVolumes: paths)

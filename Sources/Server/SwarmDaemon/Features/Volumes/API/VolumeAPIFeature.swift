@@ -15,8 +15,10 @@ struct VolumeAPIFeature: DaemonFeature {
         MountRoutes(api: api).add(to: &router)
     }
 
-    @concurrent nonisolated func warnings(about spec: ServiceSpec, _ api: NodeAPI) async -> [String] {
-        await MountRoutes(api: api).warnings(about: spec)
+    @concurrent nonisolated func warnings(
+        about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI
+    ) async -> [String] {
+        await MountRoutes(api: api).warnings(about: spec, rehearsedIn: copy)
     }
 
     /// Records where a volume's data is before the first task could start without it. It never fails the request.
