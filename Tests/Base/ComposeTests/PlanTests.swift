@@ -162,15 +162,6 @@ import Testing
             ])
     }
 
-    @Test func `a service that holds the port of its successor goes first, others last`() throws {
-        let text = "services: {old: {image: x, ports: [\"80:80\"]}, idle: {image: x, ports: [\"82:80\"]}}"
-        let state = VersionTests.deployed(try specs(text))
-        let plan = StackPlan(
-            try specs("services: {new: {image: x, ports: [\"80:8080\"]}}"), over: state, prune: .services)
-        #expect(plan.lines == ["+ service st_new", "- service st_idle", "- service st_old"])
-        #expect(plan.removedFirst(from: state) == ["st_old"])
-    }
-
     @Test func `another mode is told`() throws {
         let text = Self.file.replacing("replicas: 2, labels", with: "mode: global, labels")
         #expect(

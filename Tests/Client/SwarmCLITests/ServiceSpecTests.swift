@@ -264,7 +264,7 @@ enum ServiceLine {
         let missing = try FlagParser(flags).parse(["--label-rm", "zone"])
         #expect(
             complaint { _ = try NodeChange.apply(missing, to: spec) }
-                == "key zone doesn't exist in node's labels")
+                == "key zone doesn't exist in node's labels. It can remove: a")
     }
 
     @Test func `subnets take the ranges and gateways that lie in them`() throws {

@@ -35,14 +35,14 @@ struct CallRightsTests {
                 "image-pulls", "disk-usage", "identities",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
-                "usage.counters", "volumes.discard", "volumes.list", "volumes.wake",
+                "usage.counters", "volumes.compare", "volumes.discard", "volumes.list", "volumes.wake",
                 "image-presence", "webhook-backlog", "webhook-progress", "edge.problems",
                 "paths.listen", "paths.send",
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
         "volumes.report", "edge.table", "nodes.edge.problems", "nodes.disk-usage", "task.logs.search",
-        "nodes.logs.list",
+        "nodes.logs.list", "nodes.volumes.compare",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

@@ -7,7 +7,6 @@ extension RehearsalRequest {
     /// `awaitsAll` says whether the user has asked to wait.
     package init(specs: StackSpecs, plan: StackPlan, over state: StackState, awaitsAll: Bool) {
         let order: DeploymentOrder = DeploymentOrder(specs, plan, over: state, awaitsAll: awaitsAll)
-        let names: [String: String] = Dictionary(specs.services.map { ($0.key, $0.spec.name) }) { first, _ in first }
         let replaced: Set<String> = Set(
             plan.changes.filter { $0.kind == .service && $0.action == .replace }.map(\.name))
         var steps: [Step] = order.bases.compactMap { Step(writing: $0, of: specs) }
@@ -24,9 +23,14 @@ extension RehearsalRequest {
             hasWaited = ready.isEmpty
             for key in ready {
                 rollout.receive(.applied(key))
-                guard let name = names[key], let spec = plan.services[name] else { continue }
-                if replaced.contains(name) { steps.append(.remove(kind: .service, name: name)) }
-                steps.append(.service(spec: spec))
+                switch order.writes[key] {
+                case .service(let name):
+                    if replaced.contains(name) { steps.append(.remove(kind: .service, name: name)) }
+                    if let spec = plan.services[name] { steps.append(.service(spec: spec)) }
+                case .release(let spec): steps.append(.service(spec: spec))
+                case .removal(let name): steps.append(.remove(kind: .service, name: name))
+                case nil: continue
+                }
             }
         }
         if order.waits, !order.removedLast.isEmpty { steps.append(.wait) }

@@ -16,6 +16,10 @@ package struct StackRollout: Sendable {
         /// Whether no other such service may be on its way at the same time.
         package var goesAlone: Bool
         package var dependencies: [StackService.Dependency]
+        /// The steps whose writes come directly before this one's.
+        var follows: [String] = []
+        /// Whether it is no service of the files, but a write that a handover needs. It is done once it is taken.
+        var isAuxiliary: Bool = false
 
         package init(
             key: String, isChanged: Bool, isAwaited: Bool = false, goesAlone: Bool = false,
@@ -48,7 +52,7 @@ package struct StackRollout: Sendable {
         case failed(String)
     }
 
-    private var steps: [Step]
+    private(set) var steps: [Step]
     /// Whether `started` means that tasks run. If not, it is enough that the service has been created or updated.
     private var waitsForTasks = true
     private var stages: [String: Stage] = [:]
@@ -62,6 +66,12 @@ package struct StackRollout: Sendable {
         for step in steps { stages[step.key] = step.isChanged ? .waiting : .rolling }
     }
 
+    /// Before the first write: takes the same steps with other waits, and further ones.
+    mutating func rearrange(_ steps: [Step]) {
+        self.steps = steps
+        for step in steps where step.isChanged { stages[step.key] = .waiting }
+    }
+
     package func stage(_ key: String) -> Stage? { stages[key] }
 
     /// Takes what has happened; ask `next()` afterwards.
@@ -69,7 +79,7 @@ package struct StackRollout: Sendable {
         switch event {
         case .applied(let key):
             guard stages[key] == .applying else { return }
-            stages[key] = .rolling
+            stages[key] = steps.contains { $0.key == key && $0.isAuxiliary } ? .settled : .rolling
             // What was seen before was another spec's.
             progress[key] = nil
         case .refused(let key, let reason):
@@ -105,15 +115,21 @@ package struct StackRollout: Sendable {
         // A refusal stops what has not begun: the file, or the swarm, is not as was thought.
         guard !hasFailed else { return [] }
         var alone = steps.contains { $0.goesAlone && $0.isChanged && isUnderWay($0.key) }
-        var ready: [String] = []
+        var ready: [Step] = []
         for step in steps where stages[step.key] == .waiting {
             if step.goesAlone && alone { continue }
-            guard step.dependencies.allSatisfy(isSatisfied) else { continue }
+            guard step.dependencies.allSatisfy(isSatisfied), step.follows.allSatisfy(isWritten) else { continue }
             if step.goesAlone { alone = true }
-            stages[step.key] = .applying
-            ready.append(step.key)
+            ready.append(step)
         }
-        return ready
+        // No other request, which could be slow or refused, comes between the two writes of a handover.
+        let leading: Set<String> = Set(steps.flatMap(\.follows))
+        let groups: [[Step]] = [
+            ready.filter { !$0.follows.isEmpty }, ready.filter { !leading.contains($0.key) }, Array(ready.prefix(1)),
+        ]
+        let keys: [String] = groups.first { !$0.isEmpty }?.map(\.key) ?? []
+        for key in keys { stages[key] = .applying }
+        return keys
     }
 
     /// Whether the engine has taken every change, or no more can be asked of it.
@@ -128,7 +144,7 @@ package struct StackRollout: Sendable {
     /// Whether all that has settled is so still: a task may run for a moment and fail.
     package var isStable: Bool {
         steps.allSatisfy { step in
-            guard step.isAwaited, stages[step.key] == .settled else { return true }
+            guard step.isAwaited, !step.isAuxiliary, stages[step.key] == .settled else { return true }
             return (step.isChanged ? progress[step.key]?.isSettled : progress[step.key]?.isInPlace) == true
         }
     }
@@ -167,7 +183,7 @@ package struct StackRollout: Sendable {
 
     /// The services that were not touched, each with what it waits for.
     package var waiting: [(key: String, reason: String)] {
-        steps.filter { stages[$0.key] == .waiting }.map { step in
+        steps.filter { stages[$0.key] == .waiting && !$0.isAuxiliary }.map { step in
             let open = step.dependencies.filter { !isSatisfied($0) }.map {
                 "\($0.service) to be \($0.condition.words)"
             }
@@ -190,6 +206,8 @@ package struct StackRollout: Sendable {
     package func complaint(_ key: String) -> String? { progress[key]?.complaint }
 
     private func isUnderWay(_ key: String) -> Bool { stages[key] == .applying || stages[key] == .rolling }
+
+    private func isWritten(_ key: String) -> Bool { stages[key] == .rolling || stages[key] == .settled }
 
     private func isSatisfied(_ dependency: StackService.Dependency) -> Bool {
         // What is in no file is not ours to wait for; loading refuses it where it is required.
@@ -272,25 +290,6 @@ extension StackPlan {
     /// The names of the services that are created, updated or replaced.
     package var touchedServices: [String] {
         changes.filter { $0.kind == .service && [.create, .update, .replace].contains($0.action) }.map(\.name)
-    }
-
-    /// The services that are removed and hold a published port which one that stays or comes wants: they must go
-    /// before, where others go last.
-    ///
-    /// - Parameter state: what the plan was made over.
-    package func removedFirst(from state: StackState) -> [String] {
-        func ports(_ spec: ServiceSpec) -> Set<String> {
-            Set(
-                (spec.endpointSpec?.ports ?? []).filter { ($0.publishedPort ?? 0) != 0 }.map {
-                    "\($0.publishedPort ?? 0)/\($0.proto ?? "tcp")"
-                })
-        }
-        let wanted = services.values.reduce(into: Set<String>()) { $0.formUnion(ports($1)) }
-        let removed = Set(changes.filter { $0.kind == .service && $0.action == .remove }.map(\.name))
-        return state.services.map(\.spec).filter {
-            removed.contains($0.name) && !ports($0).isDisjoint(with: wanted)
-        }
-        .map(\.name).sorted()
     }
 
     /// How long tasks must stay as they are before they count, in nanoseconds: the longest that a created service asks

@@ -1,3 +1,4 @@
+package import APITypes
 import SwarmCore
 import SwarmModel
 
@@ -34,17 +35,18 @@ package enum CreationCheck {
             result.append(
                 "\(obstacle). \(service.spec.name) is deployed as a sidecar; to end that, remove network_mode")
         }
+        result += PortHandover.errors(plan, over: state)
         return result + PlacementValidation.errors(of: specs.services.map(\.spec), over: state.services.map(\.spec))
     }
 
-    /// One line for each network that the stack wants encrypted, but that exists without encryption, and for each
-    /// running service that enters or leaves the mesh.
-    package static func warnings(_ specs: StackSpecs, over state: StackState) -> [String] {
-        let clear = Set(state.networks.filter { !$0.spec.isEncrypted }.map(\.spec.name))
-        return specs.networks.filter { $0.isEncrypted && clear.contains($0.name) }.map {
-            "network \($0.name): it exists without encryption and cannot be changed, so its traffic stays clear text; "
-                + "remove the stack and deploy it again"
-        } + MeshTransition.warnings(specs, over: state)
+    /// One line for each network and volume that stays other than the files say, and for each running service that
+    /// enters or leaves the mesh.
+    package static func warnings(
+        _ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()
+    ) -> [String] {
+        UnappliedEdits.networks(specs, over: state)
+            + UnappliedEdits.volumes(of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
+            + MeshTransition.warnings(specs, over: state)
     }
 
     private static func problems(of spec: NetworkSpec, beside others: [NetworkSpec]) -> [String] {

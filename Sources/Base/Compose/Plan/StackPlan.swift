@@ -150,11 +150,16 @@ extension StackPlan {
                 changes.append(Change(kind: .network, name: spec.name, action: .create))
                 continue
             }
-            let fields = Self.fields(.network, from: old.asAsked(by: spec), to: spec)
+            let fields = Self.differences(from: old, to: spec)
             guard !fields.isEmpty else { continue }
             changes.append(
                 Change(kind: .network, name: spec.name, action: .keep, fields: fields, isPinned: true))
         }
+    }
+
+    /// Leaves out `aux_addresses` and `ipam.options`, which have no effect on a new network either.
+    static func differences(from old: NetworkSpec, to wanted: NetworkSpec) -> [FieldChange] {
+        fields(.network, from: old.asAsked(by: wanted).withoutIgnoredSettings, to: wanted.withoutIgnoredSettings)
     }
 
     /// The data of secrets and configs is replaced, labels are updated.
@@ -230,7 +235,7 @@ extension StackPlan {
         let signs: [Action: String] = [.create: "+", .update: "~", .replace: "±", .remove: "-", .keep: "="]
         return changes.flatMap { change in
             ["\(signs[change.action] ?? "?") \(change.kind.rawValue) \(change.name)\(change.note)"]
-                + change.fields.map { "    \($0.path): \($0.old ?? "(none)") -> \($0.new ?? "(none)")" }
+                + change.fields.compactMap(\.line).map { "    " + $0 }
         }
     }
 }
@@ -252,6 +257,13 @@ extension StackPlan.Change {
 }
 
 extension NetworkSpec {
+    fileprivate var withoutIgnoredSettings: NetworkSpec {
+        var spec: NetworkSpec = self
+        spec.ipamOptions?.driver?.options = nil
+        for index in (ipamOptions?.configs ?? []).indices { spec.ipamOptions?.configs?[index].auxiliaryAddresses = nil }
+        return spec
+    }
+
     /// Without what the engine chose where the file leaves the choice to it.
     fileprivate func asAsked(by wanted: NetworkSpec) -> NetworkSpec {
         var spec = self

@@ -30,6 +30,50 @@ package struct ServiceChange: Sendable {
         return spec
     }
 
+    /// The values of `--…-rm` flags that remove nothing from the spec. Each is tried alone.
+    package func unmatchedRemovals(in spec: ServiceSpec) -> [UnmatchedRemoval] {
+        removable(in: spec).sorted { $0.key < $1.key }.flatMap { flag, existing in
+            flags.list(flag).filter { text in
+                var alone: ServiceChange = ServiceChange(flags: ParsedFlags(), references: references)
+                alone.flags.set(flag, text)
+                guard let rest = try? alone.apply(to: spec) else { return false }
+                return removable(in: rest)[flag].map(Set.init) == Set(existing)
+            }.map { UnmatchedRemoval(flag: flag, text: $0, existing: existing) }
+        }
+    }
+
+    /// By flag, what it could remove, as it would name that. `--generic-resource-rm` fails if nothing matches.
+    private func removable(in spec: ServiceSpec) -> [String: [String]] {
+        let container: ContainerSpec = spec.taskTemplate.containerSpec ?? ContainerSpec()
+        let placement: Placement = spec.taskTemplate.placement ?? Placement()
+        let networks: [String: String] = Dictionary(references.networks.map { ($1, $0) }, uniquingKeysWith: min)
+        let ports: [String] = (spec.endpointSpec?.ports ?? []).map { port in
+            let (target, transport): (UInt32, String) = (port.targetPort ?? 0, port.effectiveProtocol)
+            return port.isHostMode ? "target=\(target),protocol=\(transport),mode=host" : "\(target)/\(transport)"
+        }
+        let hosts: [String] = (container.hosts ?? []).map { entry in
+            let words: [Substring] = entry.split(separator: " ")
+            return words.dropFirst().joined(separator: " ") + ":" + (words.first ?? "")
+        }
+        var names: [String: [String]] = ["publish-rm": ports, "host-rm": hosts]
+        names["label-rm"] = Array((spec.labels ?? [:]).keys)
+        names["container-label-rm"] = Array((container.labels ?? [:]).keys)
+        names["env-rm"] = (container.env ?? []).map(\.keyAndValue.key)
+        names["group-rm"] = container.groups ?? []
+        names["dns-rm"] = container.dnsConfig?.nameservers ?? []
+        names["dns-option-rm"] = container.dnsConfig?.options ?? []
+        names["dns-search-rm"] = container.dnsConfig?.search ?? []
+        names["mount-rm"] = (container.mounts ?? []).map(\.mountPoint)
+        names["secret-rm"] = (container.secrets ?? []).map(\.secretName)
+        names["config-rm"] = (container.configs ?? []).map(\.configName)
+        names["sysctl-rm"] = Array((container.sysctls ?? [:]).keys)
+        names["ulimit-rm"] = (container.ulimits ?? []).map(\.name)
+        names["constraint-rm"] = placement.constraints ?? []
+        names["placement-pref-rm"] = (placement.preferences ?? []).map { "spread=\($0.spread?.spreadDescriptor ?? "")" }
+        names["network-rm"] = spec.attachments.compactMap(\.target).map { networks[$0] ?? $0 }
+        return names
+    }
+
     // MARK: Mode and endpoint
 
     private func applyMode(to spec: inout ServiceSpec) throws(SwarmError) {
@@ -116,7 +160,8 @@ package struct ServiceChange: Sendable {
         }
         for kind in flags.list("generic-resource-rm") {
             guard counts.removeValue(forKey: kind) != nil else {
-                throw SwarmError(.invalidArgument, "could not find generic-resource `\(kind)` to remove it")
+                let rest: String = UnmatchedRemoval.inventory(counts.keys)
+                throw SwarmError(.invalidArgument, "could not find generic-resource `\(kind)` to remove it. \(rest)")
             }
         }
         var reservations = resources.reservations ?? Resources()

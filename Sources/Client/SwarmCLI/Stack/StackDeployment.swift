@@ -28,6 +28,9 @@ struct StackDeployment {
     let intent: StackIntent
     let invocation: Invocation
     private let order: DeploymentOrder
+    private var transit: PortTransit
+    /// The services that have given up ports, as they were afterwards.
+    private var givers: [String: Service] = [:]
     private var account = StackAccount()
     private var secretIDs: [String: ObjectID]
     private var configIDs: [String: ObjectID]
@@ -43,6 +46,7 @@ struct StackDeployment {
         (self.intent, self.invocation) = (intent, invocation)
         let state = intent.snapshot.state
         order = DeploymentOrder(intent.specs, intent.plan, over: state, awaitsAll: Self.asksToWait(invocation))
+        transit = PortTransit(order, over: state)
         secretIDs = Dictionary(state.secrets.map { ($0.spec.name, $0.id) }) { first, _ in first }
         configIDs = Dictionary(state.configs.map { ($0.spec.name, $0.id) }) { first, _ in first }
         display = ProgressDisplay(
@@ -60,6 +64,14 @@ struct StackDeployment {
 
     /// - Throws: `CommandFailure` that says what was done and what was not.
     mutating func run() async throws {
+        do { try await deploy() } catch {
+            await OutcomeKeeping.finish(account.outcome(after: error), account, intent, client)
+            throw error
+        }
+        if waits, !isHeld, !isInterrupted { await OutcomeKeeping.finish(.converged, account, intent, client) }
+    }
+
+    private mutating func deploy() async throws {
         do {
             try await createBases()
             try await record()
@@ -73,13 +85,17 @@ struct StackDeployment {
                 // If this fails, the revision only stays in the history.
                 try? await RevisionKeeping.discard(number, of: stack, ifStill: intent.snapshot, client)
             }
-            throw CommandFailure(account.words(stack, failure.message), status: failure.status)
+            throw CommandFailure(account.words(stack, failure.message + closedPorts), status: failure.status)
         } catch let error as SwarmError {
             account.note(error)
-            throw CommandFailure(account.words(stack, error.description), status: 1)
+            throw CommandFailure(account.words(stack, error.description + closedPorts), status: 1)
         }
         try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
         if waits { try await StackAddresses.report(on: intent, verdicts, invocation) }
+    }
+
+    private var closedPorts: String {
+        transit.open.map { "\n\($0.giver) has given up \($0.words), but \($0.taker) has not taken over" }.joined()
     }
 
     // MARK: Networks, secrets and configs
@@ -138,9 +154,11 @@ struct StackDeployment {
         if let last, last.revision.isSame(as: revision) {
             return try await SourceKeeping.replace(in: last, with: intent.source, client)
         }
+        account.history = await OutcomeKeeping.observe(intent.snapshot.revisions, client)
         account.current = "revision \(revision.number)"
-        try await SourceKeeping.store(intent.source, client) { [intent, invocation] in
-            try await RevisionKeeping.keep(revision, origin: intent.origin, source: intent.source?.name, invocation)
+        try await SourceKeeping.store(intent.source, client) { [intent, invocation, history = account.history] in
+            try await RevisionKeeping.keep(
+                revision, origin: intent.origin, source: intent.source?.name, after: history, invocation)
         }
         account.revision = revision.number
         account.current = nil
@@ -219,13 +237,19 @@ struct StackDeployment {
             say(line)
             invocation.console.record(warning: line)
         }
-        let failures = rollout.failures.map { "service \(stack)_\($0.key): \($0.reason)" }
+        let failures = rollout.failures.map { [order] in "service \(order.writes[$0.key]?.name ?? ""): \($0.reason)" }
         guard !failures.isEmpty else { return }
         let waiting = rollout.waiting.map {
             "service \(stack)_\($0.key) was not started: it waits for \($0.reason)"
         }
         let isRefused = !account.refused.isEmpty
-        guard !isRefused else { throw CommandFailure((failures + waiting).joined(separator: "\n")) }
+        guard !isRefused else {
+            for name in await transit.giveBack(client) {
+                account.current = "service \(name), so that it keeps its ports"
+                account.finish("restored")
+            }
+            throw CommandFailure((failures + waiting).joined(separator: "\n"))
+        }
         throw await watch.failure(
             (failures + waiting).map(\.printable).joined(separator: "\n"),
             about: rollout.failures.map { .service("\(stack)_\($0.key)") }, status: StackStatus.unsettled)
@@ -302,6 +326,10 @@ struct StackDeployment {
                 guard let (request, reason) = try await group.next() else { break }
                 underWay -= 1
                 note(request, reason, &rollout)
+                let ports: [PortHandover] = order.handovers.filter { $0.from == request.key }.map(\.ports)
+                if reason == nil, !ports.isEmpty, !request.isRemoval, !request.isReplaced, let id = request.old?.id {
+                    givers[request.name] = await PortTransit.awaitRelease(of: ports, by: id, client)
+                }
             }
         }
         for request in rest {
@@ -316,20 +344,30 @@ struct StackDeployment {
             rollout.receive(.refused(request.key, reason.description))
         } else {
             account.current = "service \(request.name)"
-            account.finish(request.old == nil ? "created" : request.isReplaced ? "replaced" : "updated")
+            account.finish(request.outcome)
+            transit.noteWrite(request.key)
             rollout.receive(.applied(request.key))
         }
     }
 
     private func request(_ key: String) throws -> StackRequest {
-        guard let service = intent.specs.services.first(where: { $0.key == key }),
-            let wanted = intent.plan.services[service.spec.name]
-        else { throw SwarmError(.internal, "the plan knows no service \(key)") }
-        let old = intent.snapshot.state.services.first { $0.spec.name == service.spec.name }
+        guard let write = order.writes[key] else { throw SwarmError(.internal, "the plan knows no service \(key)") }
+        let old = givers[write.name] ?? intent.snapshot.state.services.first { $0.spec.name == write.name }
+        guard case .service(let name) = write, let wanted = intent.plan.services[name] else {
+            var request: StackRequest = StackRequest(
+                key: key, spec: ServiceSpec(name: write.name), old: old, isReplaced: false, client: client,
+                console: invocation.console)
+            switch write {
+            case .release(let spec): (request.spec, request.isRelease) = (spec, true)
+            case .removal: request.isRemoval = true
+            case .service: throw SwarmError(.internal, "the plan knows no service \(key)")
+            }
+            return request
+        }
         let (spec, missing) = wanted.referring(toSecrets: secretIDs, configs: configIDs)
         guard missing.isEmpty else { throw SwarmError(.notFound, missing.joined(separator: "\n")) }
         let isReplaced = intent.plan.changes.contains {
-            $0.kind == .service && $0.name == service.spec.name && $0.action == .replace
+            $0.kind == .service && $0.name == name && $0.action == .replace
         }
         let image = spec.taskTemplate.containerSpec?.image ?? ""
         let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
@@ -357,67 +395,5 @@ struct StackDeployment {
     private func say(_ line: String) {
         invocation.console.print(line)
         invocation.console.flush()
-    }
-}
-
-/// One service's request, by itself so that several can be on their way.
-struct StackRequest: Sendable {
-    var key: String
-    var spec: ServiceSpec
-    var old: Service?
-    var isReplaced: Bool
-    var auth: String?
-    var client: EngineClient
-    var console: Console
-    var skipsCanary = false
-
-    var name: String { spec.name }
-    var line: String {
-        guard let old else { return "Creating service \(name)" }
-        return isReplaced
-            ? "Replacing service \(name) (id: \(old.id))" : "Updating service \(name) (id: \(old.id))"
-    }
-
-    /// Why the engine refused; nil when it did not.
-    func send() async -> SwarmError? {
-        do {
-            if isReplaced { try await client.removeService(old?.id ?? name) }
-            if let old, !isReplaced {
-                let warnings: [String] = try await update(old)
-                for warning in warnings { console.complain(warning) }
-                let later: [String] = skipsCanary ? try await RolloutVerbs.skipNewCanary(after: old, client) : []
-                for warning in later where !warnings.contains(warning) { console.complain(warning) }
-            } else {
-                for warning in try await client.createService(spec, registryAuth: auth).warnings {
-                    console.complain(warning)
-                }
-            }
-            return nil
-        } catch {
-            return error
-        }
-    }
-
-    private func update(_ old: Service) async throws(SwarmError) -> [String] {
-        var (seen, spec) = (old, spec)
-        let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
-        return try await VersionedWrite.run(
-            from: old,
-            reread: { _ throws(SwarmError) in
-                let now = try await client.service(old.id)
-                // The engine notes how an update goes in the same object; a change by a user is another matter.
-                var expected = old.spec
-                expected.keepAutoscaledCount(of: now.spec)
-                if spec.replicas == seen.spec.replicas { spec.keepAutoscaledCount(of: now.spec) }
-                guard now.spec == expected else {
-                    throw SwarmError(
-                        .conflict, "another client has changed it; deploy again to overwrite that change")
-                }
-                seen = now
-                return now
-            },
-            write: { current throws(SwarmError) in
-                try await client.updateService(current, to: spec, query: query, registryAuth: auth)
-            })
     }
 }

@@ -69,7 +69,8 @@ struct PolicyChange: Encodable, Sendable, Equatable {
     ) throws(CommandFailure) -> [String]? {
         var entries = Set(list ?? [])
         for entry in Set(flags.list(removing)).sorted() where entries.remove(entry) == nil {
-            throw CommandFailure("cannot \(removing) \(entry): the policy has no such entry. See `policy inspect`")
+            let rest: String = UnmatchedRemoval.inventory(list ?? [])
+            throw CommandFailure("cannot \(removing) \(entry): the policy has no such entry. \(rest)")
         }
         entries.formUnion(flags.list(adding))
         return entries.isEmpty ? nil : entries.sorted()

@@ -1,0 +1,76 @@
+package import APITypes
+package import SwarmModel
+
+/// Finds the settings of networks and volumes that a change leaves without effect, because the object exists already.
+package enum UnappliedEdits {
+    private static let maximumNames: Int = 6
+
+    /// One line for each network that exists with other settings.
+    package static func networks(_ specs: StackSpecs, over state: StackState) -> [String] {
+        specs.networks.compactMap { spec in
+            guard let old = state.networks.first(where: { $0.spec.name == spec.name })?.spec else { return nil }
+            let keys: [String] = StackPlan.differences(from: old, to: spec).compactMap(\.key)
+            let isClear: Bool = spec.isEncrypted && !old.isEncrypted
+            guard !keys.isEmpty else { return nil }
+            let remedy: String =
+                old.labels?[StackLabel.namespace] == specs.namespace
+                ? "remove the stack and deploy it again" : "declare it external: this stack has not created it"
+            return "network \(spec.name): the file's \(list(keys)) \(keys.count == 1 ? "is" : "are") not applied, "
+                + "because an existing network cannot be changed\(isClear ? ", so its traffic stays clear text" : ""). "
+                + "Give it a new name, or \(remedy)"
+        }
+    }
+
+    /// The volumes of these services that the nodes can compare with theirs.
+    package static func comparableVolumes(of services: [ServiceSpec]) -> [VolumeDefinition] {
+        var seen: Set<VolumeDefinition> = []
+        return volumes(of: services).filter { !$0.isEmpty && !hasTemplate($0) && seen.insert($0).inserted }
+    }
+
+    /// One line for each volume that exists with other settings.
+    ///
+    /// Where `onNodes` cannot tell, a volume is taken to be as the `deployed` services define it. Such a difference
+    /// shows only in the change that makes it.
+    package static func volumes(
+        of services: [ServiceSpec], over deployed: [ServiceSpec], onNodes: VolumeComparison = VolumeComparison()
+    ) -> [String] {
+        let earlier: [String: [VolumeDefinition]] = Dictionary(grouping: volumes(of: deployed), by: \.name)
+        let reported: [String: [VolumeComparison.Difference]] = Dictionary(grouping: onNodes.differences, by: \.name)
+        let wanted: [String: [VolumeDefinition]] = Dictionary(grouping: volumes(of: services), by: \.name)
+        return wanted.sorted { $0.key < $1.key }.compactMap { name, definitions in
+            if let found = reported[name] {
+                return line(name, keys: found.flatMap(\.keys), place: "on " + list(found.map(\.node)))
+            }
+            // Each task gets a new volume of such a name.
+            guard !name.contains(".Task.ID"), !name.contains(".Task.Name") else { return nil }
+            let keys: [String] = definitions.filter {
+                !$0.isEmpty && (!onNodes.isComplete || hasTemplate($0) || $0.driver != "local")
+            }.flatMap { definition -> [String] in
+                let all: [[String]] = (earlier[name] ?? []).map(definition.differences(from:))
+                return all.min { $0.count < $1.count } ?? []
+            }
+            return keys.isEmpty ? nil : line(name, keys: keys, place: "on the nodes that have it")
+        }
+    }
+
+    private static func line(_ name: String, keys: [String], place: String) -> String {
+        let unique: [String] = Set(keys).sorted()
+        return "volume \(name): the new \(list(unique)) \(unique.count == 1 ? "is" : "are") not applied \(place), "
+            + "because an existing volume keeps its options and labels. Give it a new name, or remove it there with "
+            + "`swarmctl volume rm` once no task uses it. Either way, data on the node's disk does not come along"
+    }
+
+    private static func volumes(of services: [ServiceSpec]) -> [VolumeDefinition] {
+        services.flatMap { $0.taskTemplate.containerSpec?.mounts ?? [] }.compactMap(VolumeDefinition.init)
+    }
+
+    private static func hasTemplate(_ volume: VolumeDefinition) -> Bool {
+        let texts: [String] = [volume.name, volume.driver] + Array(volume.options.values) + Array(volume.labels.values)
+        return texts.contains { $0.contains("{{") }
+    }
+
+    private static func list(_ names: [String]) -> String {
+        let rest: Int = names.count - maximumNames
+        return names.prefix(maximumNames).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+    }
+}

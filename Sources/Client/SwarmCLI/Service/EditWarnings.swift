@@ -1,0 +1,42 @@
+import APITypes
+import Compose
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Says which parts of a change will have no effect.
+enum EditWarnings {
+    /// For `stack deploy`, `stack plan` and `stack rollback`.
+    static func lines(_ intent: StackIntent, _ invocation: Invocation) async -> [String] {
+        let (specs, state): (StackSpecs, StackState) = (intent.specs, intent.snapshot.state)
+        let onNodes: VolumeComparison = await comparison(specs.services.map(\.spec), invocation.client)
+        let order: DeploymentOrder = DeploymentOrder(
+            specs, intent.plan, over: state, awaitsAll: StackDeployment.asksToWait(invocation))
+        return (CreationCheck.warnings(specs, over: state, onNodes: onNodes) + order.warnings).map(\.printable)
+    }
+
+    /// For `service update`, which turns `old` into `new`.
+    static func lines(
+        _ change: ServiceChange, from old: ServiceSpec, to new: ServiceSpec, _ client: EngineClient
+    ) async -> [String] {
+        var change: ServiceChange = change
+        if change.flags.isSet("network-rm"), let networks = try? await client.networks(filters: []) {
+            for network in networks where change.references.networks[network.name] == nil {
+                change.references.networks[network.name] = network.id
+            }
+        }
+        let removals: [String] = change.unmatchedRemovals(in: old).map(\.description)
+        guard change.flags.isSet("mount-add") else { return removals }
+        let volumes: [String] = UnappliedEdits.volumes(of: [new], over: [old], onNodes: await comparison([new], client))
+        return removals + volumes.map { "Warning: " + $0.printable }
+    }
+
+    /// Incomplete for Docker Engine and earlier releases, which lack the route, and for a viewer.
+    private static func comparison(_ services: [ServiceSpec], _ client: EngineClient) async -> VolumeComparison {
+        let volumes: [VolumeDefinition] = UnappliedEdits.comparableVolumes(of: services)
+        guard !volumes.isEmpty,
+            let answer = try? await client.post(VolumeComparison.route, body: VolumeComparison.Request(volumes))
+        else { return VolumeComparison() }
+        return (try? EngineClient.decode(answer)) ?? VolumeComparison()
+    }
+}
