@@ -73,7 +73,7 @@ enum StackPreflight {
     ///
     /// - Returns: the admission policy's warnings, which a rehearsal has too.
     private static func check(_ intent: StackIntent, _ invocation: Invocation) async throws -> [String] {
-        for warning in CreationCheck.warnings(intent.specs, over: intent.snapshot.state) {
+        for warning in await EditWarnings.lines(intent, invocation) {
             invocation.console.complain(warning)
         }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)

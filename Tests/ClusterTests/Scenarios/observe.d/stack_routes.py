@@ -125,7 +125,12 @@ assert stale["Files"] == first["Files"] | {"key.bin": None} and stale["Variables
 run("deploy", edit(COUNT="0"))
 call("POST", f"{STACK}/deploy", stale, 409)
 difference = call("GET", f"{STACK}/diff?from=1&to=2")
-assert difference == json.loads(ctl("stack", "diff", "--format", "json", "site"))
+plain = json.loads(ctl("stack", "diff", "--format", "json", "site"))
+(hidden,) = plain["Changes"][0]["Fields"]
+hidden |= dict.fromkeys(["Old", "New", "OldValue", "NewValue"], "<redacted>")
+assert difference == plain
+(planned,) = run("plan", edit(TEXT="next"))["Plan"]["Changes"][0]["Fields"]
+assert planned == hidden | {"Path": "TaskTemplate.ContainerSpec.Env[TEXT]", "Key": "environment.TEXT"}
 assert [field["Path"] for change in difference["Changes"] for field in change["Fields"]] == ["Mode.Replicated.Replicas"]
 stale = edit()
 run("deploy", edit(UNUSED="1"))

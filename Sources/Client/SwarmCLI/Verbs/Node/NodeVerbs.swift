@@ -157,7 +157,8 @@ package enum NodeChange {
         spec.labels.merge(ServiceCreation.pairs(flags.list("label-add"))) { $1 }
         for key in flags.list("label-rm") {
             guard spec.labels.removeValue(forKey: key) != nil else {
-                throw SwarmError(.invalidArgument, "key \(key) doesn't exist in node's labels")
+                let rest: String = UnmatchedRemoval.inventory(spec.labels.keys)
+                throw SwarmError(.invalidArgument, "key \(key) doesn't exist in node's labels. \(rest)")
             }
         }
         return spec

@@ -142,7 +142,7 @@ def step_change_and_conflict() -> None:
     browser.see("dialog .text-diff ins", "NOTE: ${NOTE}")
     check_page()
     press("Plan with my version")
-    browser.see("dialog .plan ins", MARKUP)
+    browser.see("dialog .plan ins", "<redacted>")
     check_page()
     accept_harm("Deploy")
     see_result("Deployment succeeded")
@@ -166,14 +166,15 @@ def step_config() -> None:
 
 def step_rollback() -> None:
     press("Stacks", "ledger", "Changes of revision 3")
+    browser.see("[data-revision='1'] .badge", "Converged")
     browser.see("dialog .plan del", "<b class=injected>")
     reach("From")
     browser.type(DOWN)
     browser.see("dialog .equivalent", "swarmctl stack diff ledger 1 3")
-    assert browser.texts("dialog .plan dt") == ["environment[NOTE]"]
+    assert browser.texts("dialog .plan dt") == ["environment.NOTE"]
     browser.type(ESCAPE)
     press("Roll back to revision 1")
-    browser.see("dialog .plan del", MARKUP)
+    browser.see("dialog .plan del", "<redacted>")
     accept_harm("Roll back")
     see_result("Rollback succeeded")
     assert "NOTE" not in inside("env")
