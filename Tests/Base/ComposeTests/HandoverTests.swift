@@ -7,6 +7,7 @@ import Testing
 /// Ports and routes that pass between services, judged by the list of a deployment's writes.
 @Suite struct HandoverTests {
     private static let route: String = "traefik.enable=true, 'traefik.http.routers.web.rule=Host(`a.test`)'"
+    private static let rollsBack: String = "deploy: {update_config: {failure_action: rollback}}"
 
     /// Takes services such as `a: ports: [80:80]`, without image and braces.
     private func stack(_ services: [String]) throws -> StackSpecs {
@@ -44,6 +45,7 @@ import Testing
             ["a: ports: ['80:80']", "b: ports: ['81:80']"], ["a: ports: ['81:80']", "b: ports: ['80:80']"],
             "a b:80 a:81"
         ),
+        (["b: ports: ['80:80']"], ["a: ports: ['80:80']", "b: user: u, \(HandoverTests.rollsBack)"], "b a:80 b"),
         (["b: ports: ['80:80/udp']"], ["a: ports: ['80:80']", "b: "], "a:80 b"),
     ])
     func `a port is given up in the write before the one that takes it`(
@@ -66,12 +68,14 @@ import Testing
             }
             let owners: [Int] = (0..<4).map { _ in draw(names.count + 1) }
             return names.enumerated().map { index, name in
+                let extra: String = draw(3) == 0 ? "user: u\(draw(2)), \(Self.rollsBack), " : ""
                 let ports: [String] = owners.indices.filter { owners[$0] == index }.map { "'127.0.0.1:8\($0):80'" }
                 let needs: [String] = names.prefix(index).filter { _ in draw(3) == 0 }.map {
                     "\($0): {condition: \(draw(2) == 0 ? "service_started" : "service_healthy")}"
                 }
                 return
-                    "\(name): ports: [\(ports.joined(separator: ","))], depends_on: {\(needs.joined(separator: ","))}"
+                    "\(name): \(extra)"
+                    + "ports: [\(ports.joined(separator: ","))], depends_on: {\(needs.joined(separator: ","))}"
             }
         }
         let (state, wanted): (StackState, StackSpecs) = (VersionTests.deployed(try stack(file())), try stack(file()))

@@ -60,7 +60,7 @@ package struct DeploymentOrder: Sendable {
         removedFirst = plan.changes.filter { $0.kind == .service && $0.action == .remove && first.contains($0.name) }
         for change in removedFirst { changes[change.name] = nil }
         var graph: StepGraph = StepGraph(rollout.steps)
-        arrange(ports, over: state, in: &graph)
+        arrange(ports, plan, over: state, in: &graph)
         for route in RouteHandover.all(in: plan, over: state) { arrange(route, in: &graph) }
         graph.alignPairs()
         rollout.rearrange(graph.steps)
@@ -84,11 +84,20 @@ package struct DeploymentOrder: Sendable {
         }
     }
 
-    private mutating func arrange(_ ports: [PortHandover], over state: StackState, in graph: inout StepGraph) {
+    private mutating func arrange(
+        _ ports: [PortHandover], _ plan: StackPlan, over state: StackState, in graph: inout StepGraph
+    ) {
         var released: [String: [PortHandover]] = [:]
         for handover in ports where changes[handover.taker] != nil {
             guard let taker = keys[handover.taker], var giver = step(of: handover.giver, in: &graph) else { continue }
-            if changes[handover.giver]?.action == .update { graph.dropStart(of: giver, from: taker) }
+            if let change = changes[handover.giver], change.action == .update {
+                graph.dropStart(of: giver, from: taker)
+                // An automatic rollback would claim the ports again, unless the previous spec has released them.
+                let rollsBack: Bool = plan.services[change.name]?.updateConfig?.failureAction == "rollback"
+                if rollsBack, change.fields.contains(where: { $0.path.hasPrefix("TaskTemplate") }) {
+                    graph.pair(taker, then: giver)
+                }
+            }
             if !graph.pair(giver, then: taker) {
                 guard let service = state.services.first(where: { $0.spec.name == handover.giver }) else { continue }
                 giver += " (release of its ports)"
