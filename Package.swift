@@ -204,11 +204,16 @@ let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI",
 /// What a module's tests import beyond what the module does.
 let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]
 
-let tests: [(name: String, path: String, targets: [String], products: [Target.Dependency])] =
+typealias TestRow = (name: String, path: String, targets: [String], products: [Target.Dependency])
+let moduleTests: [TestRow] =
     modules.filter { ($0.tier == .pure || $0.tier == .adapter) && !untested.contains($0.name) }
     .map { ($0.name + "Tests", $0.path + "Tests", [$0.name] + testImports[$0.name, default: []], $0.products) }
-    // These test the whole tree and the whole product.
-    + ["TidyTests", "ClusterTests"].map { ($0, $0, ["SwarmCore"], []) }
+/// These test the whole tree, the whole product, and stack files in the simulator.
+let wholeTests: [TestRow] = [
+    ("TidyTests", "TidyTests", ["SwarmCore"], []), ("ClusterTests", "ClusterTests", ["SwarmCore"], []),
+    ("DeploymentTests", "DeploymentTests", ["Compose", "Diagnostics", "Simulation"], []),
+]
+let tests: [TestRow] = moduleTests + wholeTests
 
 /// A newer compiler's warnings must not end a user's build. CI fails on them, with `Scripts/test --no-warnings`.
 let lenient: [SwiftSetting] = [

@@ -1,0 +1,71 @@
+import APITypes
+import Compose
+import Diagnostics
+import Store
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import Simulation
+
+/// Deploying two files in turn ends like deploying only the second, or the output names the difference.
+@Suite struct PathTests {
+    @Test(arguments: [1, 2]) func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
+
+    @Test func `the path does not matter for many seeds`() throws {
+        let seeds: ClosedRange<UInt64> = try Seeds.chosen()
+        let compared: Int = Seeds.play(seeds, Self.compare).count { $0 }
+        print("\(compared) of \(seeds.count) seeds were compared in full")
+        if seeds.count >= Seeds.usual.count { #expect(compared > seeds.count / 2) }
+    }
+
+    /// Returns whether containers and rules could be compared too.
+    private static func compare(seed: UInt64, _ change: DrawnChange) throws -> Bool {
+        var direct: SimulatedSwarm = try SimulatedSwarm(seed: seed, workers: change.workers)
+        var edited: SimulatedSwarm = direct
+        try edited.deploy(Deployment(change.first, over: edited.store))
+        edited.watch.start()
+        var update: Deployment = try Deployment(
+            change.second, over: edited.store, prunes: change.prunes, waits: change.waits)
+        var findings: [RehearsalReport.Finding] = edited.rehearsal.play(update.request).findings
+        // A network that the output reports as unchanged is given to the other swarm too.
+        let networks: [NetworkSpec] = try change.first.specs().networks.filter {
+            update.warns(about: "network \($0.name)")
+        }
+        let output: Deployment = update
+        var refusal: SwarmError? = try edited.deploy(update)
+        // The plan has named what only `--prune` removes.
+        if update.plan.changes.contains(where: { $0.action == .keep && $0.fields.isEmpty }) {
+            update = try Deployment(change.second, over: edited.store, prunes: true, waits: change.waits)
+            findings += edited.rehearsal.play(update.request).findings
+            refusal = try edited.deploy(update)
+        }
+        try direct.play(RehearsalRequest(networks.map { .createNetwork(spec: $0) }))
+        guard try direct.deploy(Deployment(change.second, over: direct.store)) == nil else { return false }
+
+        var differences: [String] = refusal.map { ["only the update is refused: \($0)"] } ?? []
+        let (found, expected): (SwarmFacts, SwarmFacts) = (try SwarmFacts(edited), try SwarmFacts(direct))
+        differences += Self.differences(found.specifications, expected.specifications)
+        // Which tasks find no room depends on the order of their arrival.
+        let isStuck: Bool =
+            !direct.watch.pending.isEmpty
+            || edited.world.unsettled() != nil && findings.contains { [.pending, .waiting].contains($0.kind) }
+        if !isStuck {
+            differences += Self.differences(found.effects, expected.effects)
+            for (name, settings) in found.volumes {
+                let written: String = name.replacing(/^slot-\d+/, with: "slot-{{.Task.Slot}}")
+                guard !output.warns(about: "volume \(written)") else { continue }
+                differences += Self.differences(settings, expected.volumes[name] ?? [])
+            }
+        }
+        guard !differences.isEmpty else { return !isStuck }
+        let report: [String] =
+            ["+ is only after both files, - only after the second alone"] + differences + update.plan.lines
+            + output.warnings + findings.map(\.text) + [edited.history]
+        throw Violation(text: report.joined(separator: "\n"))
+    }
+
+    private static func differences(_ found: Set<String>, _ expected: Set<String>) -> [String] {
+        found.symmetricDifference(expected).sorted().map { (found.contains($0) ? "+ " : "- ") + $0 }
+    }
+}
