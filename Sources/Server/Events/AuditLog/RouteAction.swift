@@ -45,7 +45,7 @@ package struct RouteAction: Sendable, Equatable {
         "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
         "POST /swarmd/admission/review", "POST /swarmd/image-review", "POST /swarmd/image-availability",
         "POST /swarmd/mounts/review", "POST /swarmd/rehearsal", "POST /swarmd/containers/{id}/resize",
-        "POST /swarmd/stacks/{name}/check", "POST /swarmd/stacks/{name}/plan",
+        "POST /swarmd/volume-comparison", "POST /swarmd/stacks/{name}/check", "POST /swarmd/stacks/{name}/plan",
         // A sign-in that succeeds is recorded as the creation of its token.
         "POST /swarmd/sign-in/{name}/start", "POST /swarmd/sign-in/{name}/finish",
     ]

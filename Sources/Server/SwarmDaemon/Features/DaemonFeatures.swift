@@ -18,6 +18,7 @@ enum DaemonFeatures {
         IdentityFeature.self,
         ExternalEndpointsRoute.self,
         VolumeAPIFeature.self,
+        VolumeComparisonRoute.self,
         NetworkPolicyFeature.self,
         EncryptionFeature.self,
         ClusterPeering.self,

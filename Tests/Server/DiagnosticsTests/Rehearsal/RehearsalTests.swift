@@ -81,7 +81,7 @@ private typealias Stage = RehearsalStage
 
     @Test func `a preemption names its victim, but not to a caller of another stack`() {
         var stage = Stage(nodes: 1)
-        stage.deploy(Stage.service("hidden_batch", cpus: 3, stack: "hidden", ["priority": "-10"]))
+        stage.deploy(Stage.service("hidden_batch", cpus: 3, stack: "hidden", ["placement.priority": "-10"]))
         let web = Stage.service("shop_web", cpus: 2, stack: "shop")
         let report = stage.play(web)
         #expect(
