@@ -1,6 +1,7 @@
 import APITypes
 import Compose
 import Diagnostics
+import DockerAPI
 import FoundationEssentials
 import Store
 import SwarmCore
