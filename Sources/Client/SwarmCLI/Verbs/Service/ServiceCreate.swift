@@ -65,6 +65,9 @@ extension ServiceVerbs {
             change.references = try await ReferenceLookup.resolve(flags, suffix: "-add", client)
             var spec = try change.apply(to: service.spec)
             StrayLabels.warn(invocation, suffix: "-add")
+            for line in await EditWarnings.lines(change, from: service.spec, to: spec, client) {
+                invocation.console.complain(line)
+            }
             var query: Query = ["registryAuthFrom": "spec"]
             var (auth, doubt): (String?, String?)
             if flags.isOn("with-registry-auth") {
