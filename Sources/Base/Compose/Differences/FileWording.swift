@@ -80,8 +80,12 @@ struct FileWording {
         case "Ulimits": return [line { FileValue.ulimit($0) }]
         case "Mounts":
             let isCore: Bool = field.place.steps.count == item.steps.count + 1 && member != "Consistency"
-            let isOurs: Bool = isWhole && field.place.steps.last == .name(StackLabel.namespace)
-            return isCore || isOurs ? [line("volumes") { FileValue.mount($0) }] : []
+            let short: Line = line("volumes") { FileValue.mount($0) }
+            guard field.place.steps.last == .name(StackLabel.namespace) else { return isCore ? [short] : [] }
+            // Only an external volume lacks the stack's label.
+            let key: String = FileKey.key(item.steps, isService: isService) + ".external"
+            let external: Line = Line(key: key, old: String(field.old == nil), new: String(field.new == nil))
+            return [short.old == short.new ? external : short]
         case "Networks" where isWhole:
             // Each service has its own name as an alias.
             return member == "Target" || value?.list?.count == 1 ? [line("networks") { $0["Target"]?.string }] : []

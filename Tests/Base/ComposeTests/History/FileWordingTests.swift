@@ -15,7 +15,9 @@ import Testing
 
     private func plan(_ old: String, _ new: String) throws -> StackPlan {
         func file(_ keys: String) throws -> StackSpecs {
-            try specs("services: {a: {image: x, \(keys)}}\nvolumes: {v: }\nsecrets: {s: {content: hush}}")
+            try specs(
+                "services: {a: {image: x, \(keys)}}\nvolumes: {data: , outer: {name: st_data, external: true}}\nsecrets: {s: {content: hush}}"
+            )
         }
         return plan(from: try file(old), to: try file(new))
     }
@@ -73,8 +75,9 @@ import Testing
         ("cpus: 0.25", "cpus: 2", ["deploy.resources.limits.cpus: 0.25 -> 2"]),
         ("ports: ['8080:80', '1:1']", "ports: ['8081:80/udp', '1:1']", ["ports: 8080:80 -> 8081:80/udp"]),
         ("ports: ['1:2']", "ports: [{published: 1, target: 2, mode: host}]", ["ports: 1:2 -> 1:2 (mode: host)"]),
-        ("", "volumes: ['v:/d']", ["volumes: (none) -> st_v:/d"]),
-        ("volumes: ['v:/d']", "volumes: ['v:/d:ro']", ["volumes: st_v:/d -> st_v:/d:ro"]),
+        ("", "volumes: ['data:/d']", ["volumes: (none) -> st_data:/d"]),
+        ("volumes: ['data:/d']", "volumes: ['data:/d:ro']", ["volumes: st_data:/d -> st_data:/d:ro"]),
+        ("volumes: ['data:/d']", "volumes: ['outer:/d']", ["volumes[/d].external: false -> true"]),
         ("tmpfs: '/t:size=1m'", "tmpfs: '/t:size=2m'", ["volumes[/t].tmpfs.size: 1M -> 2M"]),
         ("", "extra_hosts: ['h:10.0.0.1']", ["extra_hosts: (none) -> [h:10.0.0.1]"]),
         ("command: a", "entrypoint: b", ["command: [a] -> (none)", "entrypoint: (none) -> [b]"]),
