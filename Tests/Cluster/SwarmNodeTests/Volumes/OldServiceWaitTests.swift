@@ -42,7 +42,7 @@ import Testing
         try remove("old")
         #expect(states == [.ready])
         swarm.ignoresStops = false
-        swarm.advance(1)
+        swarm.settle()
         #expect(try swarm.task("new").isServing && swarm.nodes("new") == ["n2"])
     }
 
