@@ -25,7 +25,8 @@ import Testing
     /// The others write states that let a task run. Use `requestStop`.
     @Test func `only one file stops tasks`() {
         let write = #/\.desiredState(, [\w.?, ]+)?\)? = /#
-        let start = #/\.desiredState = (\.ready|\.running|max\(.*: \.running\)|(\w+ \? \.ready : )?min\(.*\.complete\))$/#
+        let start =
+            #/\.desiredState = (\.ready|\.running|max\(.*: \.running\)|(\w+ \? \.ready : )?min\(.*\.complete\))$/#
         let writers = files.filter { file in
             ["/Cluster/", "/Server/"].contains { file.path.contains($0) } && file.module != "Simulation"
                 && file.lines.contains {
