@@ -15,9 +15,8 @@ import Testing
 
     private func plan(_ old: String, _ new: String) throws -> StackPlan {
         func file(_ keys: String) throws -> StackSpecs {
-            try specs(
-                "services: {a: {image: x, \(keys)}}\nvolumes: {data: , outer: {name: st_data, external: true}}\nsecrets: {s: {content: hush}}"
-            )
+            let volumes: String = "volumes: {data: , outer: {name: st_data, external: true}}"
+            return try specs("services: {a: {image: x, \(keys)}}\n\(volumes)\nsecrets: {s: {content: hush}}")
         }
         return plan(from: try file(old), to: try file(new))
     }
