@@ -66,7 +66,14 @@ enum StackPreflight {
         let request: RehearsalRequest = RehearsalRequest(
             specs: intent.specs, plan: intent.plan, over: intent.snapshot.state,
             awaitsAll: StackDeployment.asksToWait(invocation))
-        return await Rehearsal(request, invocation.client)
+        let rehearsal: Rehearsal = await Rehearsal(request, invocation.client)
+        guard intent.skipsCanaries, var report = rehearsal.report else { return rehearsal }
+        // The rehearsal stops at a canary's step, which this deployment skips.
+        report.findings.removeAll { finding in
+            finding.severity == .warning && finding.kind == .waiting
+                && finding.services.contains { intent.plan.services[$0]?.options.canarySteps.isEmpty == false }
+        }
+        return .played(report)
     }
 
     /// Makes the checks that a rehearsal cannot: they need the stack file or a registry, or write an audit record.
