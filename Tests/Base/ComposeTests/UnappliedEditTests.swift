@@ -8,9 +8,11 @@ import Testing
     private func stack(network: String = "", volume: String = "") throws -> StackSpecs {
         try specs(
             """
-            services: {a: {image: x, networks: [n], volumes: ['v:/d']}, b: {image: x, networks: [n], volumes: ['v:/d']}}
+            services:
+              a: {image: x, networks: [n], volumes: ['data:/d']}
+              b: {image: x, networks: [n], volumes: ['data:/d']}
             networks: {n: {\(network)}}
-            volumes: {v: {\(volume)}}
+            volumes: {data: {\(volume)}}
             """)
     }
 
@@ -37,14 +39,14 @@ import Testing
         ("driver_opts: {o: 'password=old'}", "driver_opts: {o: 'password=hunter2'}", "driver_opts.o"),
         ("driver_opts: {type: nfs}", "", "driver_opts.type"), ("", "driver: rclone", "driver"),
         ("", "labels: {a: b}", "labels.a"), ("labels: {a: b}", "", "labels.a"),
-        ("external: true, name: st_v", "driver_opts: {type: nfs}", "driver_opts.type"),
+        ("external: true, name: st_data", "driver_opts: {type: nfs}", "driver_opts.type"),
         ("", "driver: local", nil), ("", "name: other, driver: rclone", nil),
-        ("driver: rclone", "external: true, name: st_v", nil),
+        ("driver: rclone", "external: true, name: st_data", nil),
     ])
     func `each key of a volume that services use is named once`(old: String, new: String, key: String?) throws {
         let state: StackState = VersionTests.deployed(try stack(volume: old))
         let lines: [String] = CreationCheck.warnings(try stack(volume: new), over: state)
-        #expect(lines.map { $0.hasPrefix("volume st_v: the new \(key ?? "") is not") } == (key == nil ? [] : [true]))
+        #expect(lines.map { $0.hasPrefix("volume st_data: the new \(key ?? "") is not") } == (key == nil ? [] : [true]))
         #expect(!lines.joined().contains("hunter2"))
     }
 
@@ -53,13 +55,13 @@ import Testing
         var answer: VolumeComparison = VolumeComparison()
         answer.isComplete = true
         #expect(CreationCheck.warnings(edited, over: VersionTests.deployed(try stack()), onNodes: answer) == [])
-        answer.differences = [VolumeComparison.Difference(name: "st_v", node: "node2", keys: ["driver_opts.type"])]
+        answer.differences = [VolumeComparison.Difference(name: "st_data", node: "node2", keys: ["driver_opts.type"])]
         let lines: [String] = CreationCheck.warnings(edited, over: VersionTests.deployed(edited), onNodes: answer)
         #expect(lines.joined().contains("driver_opts.type is not applied on node2"))
     }
 
     @Test func `a volume made by hand may have more than the file asks for`() throws {
-        let existing = VolumeDefinition(name: "st_v", driver: "local", options: ["type": "nfs"], labels: ["a": "b"])
+        let existing = VolumeDefinition(name: "st_data", driver: "local", options: ["type": "nfs"], labels: ["a": "b"])
         let wanted: [VolumeDefinition] = UnappliedEdits.comparableVolumes(of: try stack().services.map(\.spec))
         #expect(wanted.map { $0.differences(from: existing) } == [[]])
     }

@@ -61,7 +61,7 @@ final class VolumeComparisonRoute: DaemonFeature {
 
     private func compare(_ query: Query) async -> [String: [String]] {
         var found: [String: [String]] = [:]
-        for wanted in query.volumes where found[wanted.name] == nil {
+        for wanted in query.volumes {
             guard let volume = try? await volumes?.volume(wanted.name),
                 query.stacks?.contains(volume.labels[StackLabel.namespace] ?? "") ?? true
             else { continue }
@@ -70,7 +70,7 @@ final class VolumeComparisonRoute: DaemonFeature {
             // A plugin does not tell what its volume was created with.
             if existing.driver != "local", existing.driver == wanted.driver, volume.labels.isEmpty { existing = wanted }
             let keys: [String] = wanted.differences(from: existing)
-            if !keys.isEmpty { found[wanted.name] = keys }
+            if !keys.isEmpty { found[wanted.name] = Set(keys).union(found[wanted.name] ?? []).sorted() }
         }
         return found
     }
