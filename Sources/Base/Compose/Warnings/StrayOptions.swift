@@ -84,9 +84,9 @@ struct StrayOptions {
         }
     }
 
-    /// The values that are no mappings, with their dotted names.
+    /// The values that have no keys below them, with their dotted names.
     private static func leaves(of value: Value, named name: String) -> [(name: String, position: Position)] {
-        guard let entries = value.entries else { return [(name, value.position)] }
+        guard let entries = value.entries, !entries.isEmpty else { return [(name, value.position)] }
         return entries.flatMap { leaves(of: $0.value, named: name.isEmpty ? "" : "\(name).\($0.key)") }
     }
 }
