@@ -125,7 +125,8 @@ extension AgentMachine {
                 isInternal: false, isIngress: false, nodeAddress: nil, services: [])
         }
         var desired = DesiredNetworking(
-            networks: networks, sandboxes: sandboxes, publishedPorts: services.publishedPorts + hostModePorts(),
+            networks: networks, sandboxes: sandboxes,
+            publishedPorts: PortModeChange.merge(mesh: services.publishedPorts, host: hostModePorts()),
             tunnel: tunnel(services))
         desired.untouched = Set((found ?? [:]).values.filter { $0.state != .exited }.map(\.id))
         return desired
