@@ -13,6 +13,8 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
     package struct Kind: RawRepresentable, Sendable, Hashable, Codable {
         /// A refusal or a warning that the write itself would give.
         package static let write: Kind = Kind(rawValue: "write")
+        /// The removal of a network, a secret or a config would be refused. The other writes do not depend on it.
+        package static let prune: Kind = Kind(rawValue: "prune")
         package static let restart: Kind = Kind(rawValue: "restart")
         /// A service that serves now has a time with no serving task.
         package static let outage: Kind = Kind(rawValue: "outage")

@@ -9,6 +9,8 @@ struct AddressTrace {
         let kind: RehearsalReport.Kind
         /// Such as `port 8080/tcp`.
         let text: String
+        /// For a port on one address: the text of the same port on all.
+        var onAllAddresses: String?
     }
 
     private let before: ObjectStore
@@ -52,6 +54,8 @@ struct AddressTrace {
             switch (givers.isEmpty, takers.isEmpty) {
             case (true, true): return nil
             case (true, false): return finding(.note, "opens for service \(to)")
+            case (false, true) where last.values.joined().contains(where: { $0.text == address.onAllAddresses }):
+                return nil
             case (false, true) where !new.isEmpty: return finding(.note, "no longer leads to service \(from)")
             case (false, true):
                 return finding(old.contains(where: before.serves) ? .harm : .note, "of service \(from) closes")
@@ -66,10 +70,14 @@ struct AddressTrace {
     /// A route that cannot work is none.
     private static func addresses(of name: String, in store: ObjectStore) -> Set<Address> {
         guard let spec = store.services.named(name)?.spec else { return [] }
-        let ports: [Address] = (spec.endpointSpec?.ports ?? []).map { port in
+        let ports: [Address] = (spec.endpointSpec?.ports ?? []).flatMap { port -> [Address] in
             let chosen: String = "the automatic port for \(name):\(port.targetPort ?? 0)"
             let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : "port \($0)" } ?? chosen
-            return Address(kind: .port, text: "\(number)/\(port.effectiveProtocol)")
+            let text: String = "\(number)/\(port.effectiveProtocol)" + (port.isHostMode ? " in host mode" : "")
+            let own: [String] = spec.options.portAddresses.filter { $0.applies(to: port) }.map(\.host)
+            let hosts: [String] = own.isEmpty && !port.isHostMode ? spec.options.publishAddress.map { "\($0)" } : own
+            guard !hosts.isEmpty else { return [Address(kind: .port, text: text)] }
+            return hosts.map { Address(kind: .port, text: "\(text) on \($0)", onAllAddresses: text) }
         }
         var routes: RouteReview = RouteReview(store)
         let review: RouteReview.Result = routes.review(spec)

@@ -39,15 +39,51 @@ struct DataEffects {
     }
 
     private func losses(of name: String) -> [RehearsalReport.Finding] {
-        guard let old = before.services.named(name), let new = after.services.named(name) else { return [] }
+        guard let new = after.services.named(name) else { return [] }
+        var texts: [String] = DataRisks(in: before, for: principal).losses(of: new, in: after)
         let mounted: [MountVerdict] = MountJudge(new, in: after).verdicts()
-        let dropped: [String] = MountJudge(old, in: before).verdicts().filter { verdict in
-            verdict.holdsData && verdict.kind == .volume && !mounted.contains { $0.path == verdict.path }
-                && before.volumes[verdict.source]?.hasData == true && after.volumes.users(of: verdict.source).isEmpty
-        }.map { "service \(name): the new tasks start without \($0.subject) at \($0.path). The volume is kept" }
-        return (DataRisks(in: before, for: principal).losses(of: new, in: after) + dropped).map {
-            RehearsalReport.Finding(.harm, .dataLoss, services: [name], $0)
+        for old in before.services.named(name).map({ [$0] }) ?? predecessors(of: new) {
+            let nodes: Set<ObjectID> = Set(before.servingTasks(of: old.spec.name).compactMap(\.nodeID))
+            for verdict in MountJudge(old, in: before).verdicts()
+            where verdict.holdsData && verdict.fate != .lostWithTask {
+                guard !nodes.isEmpty || before.volumes[verdict.source]?.hasData == true else { continue }
+                let same: MountVerdict? = mounted.first { $0.path == verdict.path }
+                // `DataRisks` has compared the paths that one service has before and after.
+                guard same == nil || old.spec.name != name else { continue }
+                if same?.source != verdict.source {
+                    texts.append(
+                        "service \(name): the new tasks do not have \(verdict.subject) at \(verdict.path). "
+                            + "Its data is kept"
+                    )
+                } else if verdict.fate == .eachNode, mayRun(new, outside: nodes) {
+                    let names: [String] = nodes.compactMap { before.nodes[$0]?.displayName }.sorted()
+                    texts.append(
+                        "service \(name) can start on another node, without the data that \(verdict.subject) has on "
+                            + "\(Wording.list(names)). Add a placement constraint")
+                }
+            }
         }
+        return texts.map { RehearsalReport.Finding(.harm, .dataLoss, services: [name], $0) }
+    }
+
+    /// The services with the same image that a new one takes the place of.
+    private func predecessors(of new: Service) -> [Service] {
+        func image(_ service: Service) -> String? {
+            ImageReference(service.spec.taskTemplate.containerSpec?.image ?? "")?.repository
+        }
+        func targets(_ service: Service) -> Set<String> { Set(service.spec.writableStorage.map(\.target)) }
+        let removed: [String] = swarm.trace.written.filter { after.services.named($0) == nil }
+        return Set(removed + new.spec.awaitedServices).sorted().compactMap(before.services.named).filter {
+            $0.stack == new.stack && image($0) == image(new) && !targets($0).isDisjoint(with: targets(new))
+        }
+    }
+
+    private func mayRun(_ service: Service, outside nodes: Set<ObjectID>) -> Bool {
+        !service.spec.isGlobal
+            && after.nodes.sorted.contains {
+                !nodes.contains($0.id) && $0.spec.availability == "active"
+                    && $0.satisfies(service.spec.taskTemplate.placement)
+            }
     }
 
     private func fate(of old: TrackedVolume) -> RehearsalReport.Finding? {

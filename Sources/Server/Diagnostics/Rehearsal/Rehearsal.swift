@@ -104,6 +104,10 @@ package struct Rehearsal {
 
     package mutating func refuse(_ step: RehearsalRequest.Step, _ error: SwarmError) {
         let subject: String = step.subject(in: store)
+        if case .remove(let kind, _) = step, kind != .service {
+            let text: String = "\(subject) cannot be pruned, so the deployment ends with an error: \(error.message)"
+            return findings.append(RehearsalReport.Finding(.refusal, .prune, text))
+        }
         refused.insert(subject)
         findings.append(
             RehearsalReport.Finding(
@@ -171,7 +175,7 @@ package struct Rehearsal {
         if swarm.isCutShort {
             report.incomplete = "it reached its limit of time or steps before the change was complete"
         }
-        if store.volumes.operations.contains(where: { start.store.volumes.operation(id: $0.id) == nil }) {
+        if report.findings.contains(where: { $0.kind == .dataMove }) || !swarm.trace.restoredVolumes.isEmpty {
             report.assumptions.append("copies of data succeed, however long they take")
         }
         if swarm.trace.stopped.keys.contains(where: { isVisible($0) && hasPrimary($0) }) {

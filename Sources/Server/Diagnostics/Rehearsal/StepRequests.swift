@@ -1,4 +1,5 @@
 package import APITypes
+import Admission
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -38,7 +39,7 @@ extension RehearsalRequest.Step {
             spec.data = Self.placeholder
             return .createConfig(spec)
         case .service(let asked):
-            let spec: ServiceSpec = Self.withFileIDs(asked, in: store)
+            let spec: ServiceSpec = Self.withFileIDs(asked, in: store, for: principal)
             guard let old = service(spec.name) else { return .createService(spec, registryAuth: nil) }
             return .updateService(id: old.id, version: old.version.index, spec, ServiceUpdateOptions())
         case .rollBackService(let name):
@@ -88,19 +89,31 @@ extension RehearsalRequest.Step {
         return networks + secrets + (container?.configs ?? []).map { "config \($0.configName)" }
     }
 
-    private static func withFileIDs(_ asked: ServiceSpec, in store: ObjectStore) -> ServiceSpec {
+    private static func withFileIDs(_ asked: ServiceSpec, in store: ObjectStore, for principal: Principal)
+        -> ServiceSpec
+    {
+        func isVisible(_ kind: SharedKind, _ name: String, _ labels: [String: String]?) -> Bool {
+            principal.covers(stack: labels?[StackLabel.namespace])
+                || (principal.stacks ?? []).contains { PolicySet(store).policy(of: $0).shares(kind, name) }
+        }
+        func secretID(_ name: String) -> ObjectID? {
+            store.secrets.named(name).flatMap { isVisible(.secret, name, $0.spec.labels) ? $0.id : nil }
+        }
+        func configID(_ name: String) -> ObjectID? {
+            store.configs.named(name).flatMap { isVisible(.config, name, $0.spec.labels) ? $0.id : nil }
+        }
         guard var container = asked.taskTemplate.containerSpec else { return asked }
         container.secrets = container.secrets?.map { named in
             var reference: SecretReference = named
-            reference.secretID = store.secrets.named(named.secretName)?.id ?? named.secretID
+            reference.secretID = secretID(named.secretName) ?? named.secretID
             return reference
         }
         container.configs = container.configs?.map { named in
             var reference: ConfigReference = named
-            reference.configID = store.configs.named(named.configName)?.id ?? named.configID
+            reference.configID = configID(named.configName) ?? named.configID
             return reference
         }
-        if let id = container.privileges?.credentialSpec?.config.flatMap(store.configs.named)?.id {
+        if let id = container.privileges?.credentialSpec?.config.flatMap(configID) {
             container.privileges?.credentialSpec?.config = id
         }
         var spec: ServiceSpec = asked

@@ -21,7 +21,7 @@ struct TaskEffects {
             return [finding(.harm, .removal, "service \(name) is removed, although it serves")]
         }
         let events: [RehearsalReport.Finding?] = [
-            outage(of: service, isFinal: isFinal), preemption, restart(of: service),
+            outage(of: service, isFinal: isFinal), preemption, hostPorts(of: service), restart(of: service),
         ]
         return events.compactMap(\.self) + (isFinal ? waits(of: service) : [])
     }
@@ -51,6 +51,17 @@ struct TaskEffects {
             trace.before.servingTasks(of: name).count > 1
             ? "update fewer tasks at a time (parallelism)" : "set the update order start-first, or run two replicas"
         return ", because old tasks stop before new ones serve. To avoid that, \(remedy)"
+    }
+
+    /// Such a port belongs to one task, and no other node answers for it.
+    private func hostPorts(of service: Service) -> RehearsalReport.Finding? {
+        let ports: [String] = (old?.spec.endpointSpec?.ports ?? []).filter { port in
+            port.isHostMode && !port.isDynamic && service.spec.endpointSpec?.ports?.contains(port) == true
+        }.map { "\($0.publishedPort ?? 0)/\($0.effectiveProtocol)" }
+        guard !ports.isEmpty, trace.stopped[name] != nil, !trace.interrupted.contains(name) else { return nil }
+        let text: String =
+            "service \(name): port \(Wording.list(ports)) in host mode does not answer on a node whose task stops"
+        return finding(.harm, .port, text)
     }
 
     private var preemption: RehearsalReport.Finding? {

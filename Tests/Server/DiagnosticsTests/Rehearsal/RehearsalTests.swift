@@ -152,7 +152,66 @@ private typealias Stage = RehearsalStage
         stage.deploy(Stage.service("db", volume: "data", backup))
         #expect(stage.play(Stage.service("db", volume: "data")).harms == ["backup db"])
         #expect(stage.play(Stage.service("db", volume: "other", backup)).harms == ["data-loss db", "outage db"])
-        #expect(stage.play(Stage.service("db")).text.contains("the new tasks start without volume data at /data"))
+        #expect(stage.play(Stage.service("db")).text.contains("the new tasks do not have volume data at /data"))
+    }
+
+    @Test func `a bind mount that is dropped, mistyped or left on its node by a rename is harm`() {
+        func service(_ name: String, at target: String?, on node: String? = nil) -> ServiceSpec {
+            var spec = Stage.service(name, on: node)
+            spec.taskTemplate.containerSpec?.mounts = target.map { [Mount(type: "bind", source: "/srv", target: $0)] }
+            return spec
+        }
+        var stage = Stage(nodes: 2)
+        stage.deploy(service("db", at: "/data"))
+        for target in [nil, "/dat"] { #expect(stage.play(service("db", at: target)).harms.contains("data-loss db")) }
+        let removal = RehearsalRequest.Step.remove(kind: .service, name: "db")
+        #expect(
+            stage.play(removal, .service(spec: service("pg", at: "/data"))).harms == ["data-loss pg", "removal db"])
+        let pinned = service("pg", at: "/data", on: stage.node(of: "db"))
+        #expect(stage.play(removal, .service(spec: pinned)).harms == ["removal db"])
+        stage.deploy(Stage.service("other", volume: "one"))
+        let emptied = stage.play(
+            .remove(kind: .service, name: "other"), .service(spec: Stage.service("new", volume: "two")))
+        #expect(emptied.harms == ["data-loss new", "removal other"])
+    }
+
+    @Test func `a port's mode and address are part of it`() {
+        var stage = Stage(nodes: 2)
+        let web = Stage.service("web", replicas: 2, port: 80)
+        let local = Stage.service("web", replicas: 2, port: 80, ["publish.address": "127.0.0.1"])
+        var host = web
+        host.endpointSpec?.ports?[0].publishMode = "host"
+        stage.deploy(web)
+        for spec in [host, local] {
+            #expect(stage.play(spec).findings(.harm).map(\.text) == ["port 80/tcp of service web closes"])
+        }
+        stage.deploy(local)
+        #expect(stage.play(web).harms == [])
+        stage.deploy(host)
+        host.taskTemplate.containerSpec?.image = "v2"
+        #expect(stage.play(host).harms == ["port web"])
+    }
+
+    @Test func `a network that cannot be pruned does not hide the other effects`() {
+        var stage = Stage(nodes: 1)
+        stage.deploy(.createNetwork(spec: NetworkSpec(name: "back")))
+        var user = Stage.service("user")
+        user.taskTemplate.networks = [NetworkAttachmentConfig(target: "back")]
+        stage.deploy(user, Stage.service("web"))
+        let report = stage.play(
+            .service(spec: Stage.service("web", image: "v2")), .remove(kind: .network, name: "back"))
+        #expect(report.findings(.refusal).map(\.kind) == [.prune] && report.harms == ["outage web"])
+    }
+
+    @Test func `a limited caller cannot tell whether another stack has a secret`() {
+        var stage = Stage(nodes: 1)
+        var web = Stage.service("shop_web", stack: "shop")
+        let file = ReferencedFile(name: "key", uid: "0", gid: "0", mode: 0o444)
+        web.taskTemplate.containerSpec?.secrets = [SecretReference(secretID: "", secretName: "key", file: file)]
+        let caller = Principal(.daemon, role: .deployer, stacks: ["shop"])
+        let absent = stage.play(web, as: caller)
+        stage.deploy(.secret(spec: SecretSpec(name: "key")))
+        #expect(stage.play(web, as: caller) == absent && !absent.isSafe)
     }
 
     @Test func `a drain moves data, and needs another node`() {
