@@ -92,9 +92,9 @@ echo "== a missing tag, a missing login and an expired login"
 publish 3
 on_third=(--restart-delay 1s --constraint node.hostname==node3)
 echo "services: {a: {image: '$host/app:typo'}, b: {image: '$host/none:1'}, c: {image: '$host/app:typo'}}" >"$work/typo.yml"
-ctl stack deploy --dry-run -q --with-registry-auth -c "$work/typo.yml" typo 2>"$work/out" >/dev/null
+ctl stack deploy --dry-run -q --with-registry-auth -c "$work/typo.yml" typo 2>"$work/out" >/dev/null || [ $? = 2 ]
 says "pull images $host/app:typo, $host/none:1, because the registry has no such tag"
-ctl stack deploy --dry-run -c "$work/typo.yml" typo 2>"$work/out" >/dev/null
+ctl stack deploy --dry-run -c "$work/typo.yml" typo 2>"$work/out" >/dev/null || [ $? = 2 ]
 says "because the registry needs a login"
 create missing --with-registry-auth "${on_third[@]}" $host/app:typo sleep 999
 eventually 30 "the missing tag" explains missing 'registry does not have it'
