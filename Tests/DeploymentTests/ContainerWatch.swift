@@ -25,6 +25,7 @@ struct ContainerWatch {
     private var specsAtStart: [String: ServiceSpec] = [:]
     /// The services whose update was still without a node when its deadline passed.
     private var overdue: Set<String> = []
+    private var unplacedAtStart: Set<ObjectID> = []
     private var running: Set<String> = []
     private var serving: Set<String> = []
     private var servedAtStart: Set<String> = []
@@ -37,18 +38,23 @@ struct ContainerWatch {
     var secondWriters: Set<String> { Set(conflicts.flatMap(\.services)) }
     var pending: Set<String> { unplaced.union(overdue) }
 
-    private var unplaced: Set<String> {
-        let tasks: [SwarmTask] = store.tasks.sorted.filter {
-            $0.desiredState <= .complete && $0.status.state < .assigned
-        }
-        return Set(tasks.compactMap { specs[$0.serviceID ?? ""]?.name })
+    /// The services that the change has left alone, with the same pending tasks as before.
+    var pendingAnyway: Set<String> {
+        let new: [SwarmTask] = unplacedTasks.filter { !unplacedAtStart.contains($0.id) }
+        return unplaced.subtracting(new.compactMap(\.serviceName))
+            .filter { store.services.named($0)?.spec == specsAtStart[$0] }
+    }
+
+    private var unplaced: Set<String> { Set(unplacedTasks.compactMap { specs[$0.serviceID ?? ""]?.name }) }
+    private var unplacedTasks: [SwarmTask] {
+        store.tasks.sorted.filter { $0.desiredState <= .complete && $0.status.state < .assigned }
     }
 
     /// What follows is the change.
     mutating func start() {
         (servedAtStart, interrupted, sharedAtStart, conflicts) = (serving, [], sharing, [])
         specsAtStart = Dictionary(uniqueKeysWithValues: store.services.sorted.map { ($0.spec.name, $0.spec) })
-        overdue = []
+        (overdue, unplacedAtStart) = ([], Set(unplacedTasks.map(\.id)))
         lines.append("the change begins")
     }
 
@@ -59,7 +65,13 @@ struct ContainerWatch {
 
     /// Must follow every step. Returns the containers that have started.
     mutating func observe(_ world: World) -> [(node: Int, container: SimulatedNode.Container)] {
-        let ids: Set<String> = world.runningContainers(except: -1)
+        var ids: Set<String> = []
+        // By index, because copying a whole node is expensive.
+        for node in world.nodes.indices {
+            for (id, container) in world.nodes[node].containers where container.info.state == .running {
+                ids.insert(id)
+            }
+        }
         guard ids != running || world.checker.truth.index != store.index else { return [] }
         let all: [Running] = ids.sorted().flatMap { id in
             world.nodes.indices.compactMap { node in world.nodes[node].containers[id].map { (node, $0) } }

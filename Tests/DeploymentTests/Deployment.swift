@@ -20,10 +20,8 @@ struct Deployment {
             StackVersions.secrets(of: spec.name, wanted.namespace, state).filter { $0.spec.data == spec.data }
         }
         var resolved: StackSpecs = StackVersions.resolve(wanted, over: state, sameSecrets: Set(same.map(\.id)))
-        warnings =
-            resolved.markRenames(over: state, prunes: prunes, canWait: true)
-            + UnappliedEdits.networks(resolved, over: state)
-            + UnappliedEdits.volumes(of: resolved.services.map(\.spec), over: state.services.map(\.spec))
+        let renames: [String] = resolved.markRenames(over: state, prunes: prunes, canWait: true)
+        warnings = renames + CreationCheck.warnings(resolved, over: state)
         specs = resolved
         plan = StackPlan(specs, over: state, prune: prunes ? .everything : .nothing)
         request = RehearsalRequest(specs: specs, plan: plan, over: state, awaitsAll: waits)

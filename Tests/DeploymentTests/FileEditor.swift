@@ -9,7 +9,7 @@ struct FileEditor {
     enum Edit: CaseIterable {
         case key, option, image, replicas, mode, updateOrder, reservation, constraint, priority
         case port, host, mount, network, dependency, content, volumeField, networkField
-        case movePort, swapPorts, moveHost, moveMount, rename, addService
+        case shareMount, movePort, swapPorts, moveHost, moveMount, rename, addService
     }
 
     /// The names that the rows of `KeyTable` refer to are among these.
@@ -48,7 +48,9 @@ struct FileEditor {
     }
 
     mutating func editAtRandom() {
-        while !attempt(pick(Edit.allCases + [.key, .key, .key, .key, .key, .option, .option, .rename, .mount])) {}
+        while !attempt(
+            pick(Edit.allCases + [.key, .key, .key, .key, .key, .option, .option, .rename, .mount, .shareMount]))
+        {}
     }
 
     @discardableResult private mutating func attempt(_ edit: Edit) -> Bool {
@@ -113,6 +115,9 @@ struct FileEditor {
             let (section, name): (String, String) = pick([("secrets", "s"), ("configs", "c")])
             file[own + [section]] = "[\(name)]"
             file[[section, name, "content"]] = pick(["one", "two", "three"])
+        case .shareMount:
+            let source: String = pick(["v", "remote", "/srv/data"])
+            for service in [own, other] { file[service + ["volumes", "#/data"]] = "\(source):/data" }
         case .movePort: moveItem(["ports"], from: own, to: other)
         case .moveMount: moveItem(["volumes"], from: own, to: other)
         case .moveHost:

@@ -12,12 +12,26 @@ import Testing
 @Suite struct PredictionTests {
     private typealias Kind = RehearsalReport.Kind
 
+    private struct Event: Hashable {
+        let kind: Kind
+        let service: String
+
+        var description: String { "\(kind.rawValue) of \(service)" }
+
+        static func all(_ kind: Kind, _ services: some Sequence<String>) -> [Event] {
+            services.map { Event(kind: kind, service: $0) }
+        }
+    }
+
+    private static let kinds: [Kind] = [.outage, .pending, .secondWriter]
+    private static let timingsMax: UInt64 = 12
+
     @Test(arguments: [1, 2]) func `the rehearsal is right`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the rehearsal is right for many seeds`() throws {
         let seeds: ClosedRange<UInt64> = try Seeds.chosen()
         let outcomes: [Set<Kind>] = Seeds.play(seeds, Self.compare)
-        for kind in [Kind.outage, .pending, .secondWriter] {
+        for kind in Self.kinds {
             let count: Int = outcomes.count { $0.contains(kind) }
             print("\(kind.rawValue): \(count) of \(seeds.count) seeds")
             if seeds.count >= Seeds.usual.count { #expect(count > 0 && count < outcomes.count, "\(kind.rawValue)") }
@@ -28,52 +42,64 @@ import Testing
     private static func compare(seed: UInt64, _ change: DrawnChange) throws -> Set<Kind> {
         var swarm: SimulatedSwarm = try SimulatedSwarm(seed: seed, workers: change.workers)
         try swarm.deploy(Deployment(change.first, over: swarm.store))
-        var other: SimulatedSwarm = swarm
         let update: Deployment = try Deployment(
             change.second, over: swarm.store, prunes: change.prunes, waits: change.waits)
         let steps: String = update.request.steps.map(describe).joined(separator: ", ")
-        let kinds: Set<Kind> = try check(swarm.rehearsal.play(update.request), steps, &swarm) { try $0.deploy(update) }
+        let found: Set<Kind> = try check(swarm.rehearsal.play(update.request), steps, swarm) { try $0.deploy(update) }
 
         let index: Int = Int(seed / 4) % (change.workers + 1)
-        var node: Node = try #require(other.store.nodes[other.world.nodes[index].id])
+        var node: Node = try #require(swarm.store.nodes[swarm.world.nodes[index].id])
         node.spec.availability = "drain"
         let drain: RehearsalRequest = RehearsalRequest([.updateNode(id: node.id, spec: node.spec)])
         if seed % 4 == 0, index > 0 {
-            _ = try check(other.rehearsal.play(losing: node.id), "lose \(node.id) after the first file", &other) {
+            _ = try check(swarm.rehearsal.play(losing: node.id), "lose \(node.id) after the first file", swarm) {
                 try $0.lose(index)
                 return nil
             }
         } else if seed % 2 == 0 {
-            _ = try check(other.rehearsal.play(drain), "drain \(node.id) after the first file", &other) {
+            _ = try check(swarm.rehearsal.play(drain), "drain \(node.id) after the first file", swarm) {
                 try $0.play(drain)
             }
         }
-        return kinds
+        return found
     }
 
+    /// Everything that happens must be predicted. What is predicted must happen, but can depend on a race between
+    /// two tasks, so the change is played with other timings until it has.
     private static func check(
-        _ report: RehearsalReport, _ steps: String, _ swarm: inout SimulatedSwarm,
+        _ report: RehearsalReport, _ steps: String, _ start: SimulatedSwarm,
         play: (inout SimulatedSwarm) throws -> SwarmError?
     ) throws -> Set<Kind> {
-        swarm.watch.start()
-        let refusal: SwarmError? = try play(&swarm)
-        var errors: [String] = report.incomplete.map { ["incomplete: \($0)"] } ?? []
-        if report.findings(.refusal).isEmpty != (refusal == nil) {
-            errors.append("refusal: seen \(refusal?.description ?? "none")")
+        let predicted: Set<Event> = Set(
+            report.findings.filter { kinds.contains($0.kind) }.flatMap { Event.all($0.kind, $0.services) })
+        var unseen: Set<Event> = predicted
+        var swarm: SimulatedSwarm = start
+        func failure(_ text: String) -> Violation {
+            let findings: [String] = report.findings.map { "\($0.severity) \($0.kind.rawValue): \($0.text)" }
+            return Violation(text: ([text, "steps: \(steps)"] + findings + [swarm.history]).joined(separator: "\n"))
         }
-        // A client stops at the first refusal, while a rehearsal goes on to find the others.
-        let watch: ContainerWatch = swarm.watch
-        let seen: [(kind: Kind, services: Set<String>)] =
-            refusal != nil
-            ? [] : [(.outage, watch.outages), (.pending, watch.pending), (.secondWriter, watch.secondWriters)]
-        for (kind, services) in seen {
-            let predicted: Set<String> = Set(report.findings.filter { $0.kind == kind }.flatMap(\.services))
-            guard predicted != services else { continue }
-            errors.append("\(kind.rawValue): predicted \(predicted.sorted()), seen \(services.sorted())")
+        if let reason = report.incomplete { throw failure("incomplete: \(reason)") }
+        for timing in 0..<timingsMax {
+            swarm = start
+            swarm.varyTiming(timing)
+            swarm.watch.start()
+            let refusal: SwarmError? = try play(&swarm)
+            guard report.findings(.refusal).isEmpty == (refusal == nil) else {
+                throw failure("refusal seen: \(refusal?.description ?? "none")")
+            }
+            // The report of a refused change has no effects.
+            if refusal != nil { return [] }
+            let watch: ContainerWatch = swarm.watch
+            let seen: Set<Event> = Set(
+                Event.all(.outage, watch.outages) + Event.all(.pending, watch.pending)
+                    + Event.all(.secondWriter, watch.secondWriters))
+            // A rehearsal need not repeat what was wrong before.
+            let missed: Set<Event> = seen.subtracting(predicted).subtracting(Event.all(.pending, watch.pendingAnyway))
+            guard missed.isEmpty else { throw failure("not predicted: \(missed.map(\.description).sorted())") }
+            unseen.subtract(seen)
+            if unseen.isEmpty { return Set(predicted.map(\.kind)) }
         }
-        guard !errors.isEmpty else { return Set(seen.filter { !$0.services.isEmpty }.map(\.kind)) }
-        let findings: [String] = report.findings.map { "\($0.severity) \($0.kind.rawValue): \($0.text)" }
-        throw Violation(text: (errors + ["steps: \(steps)"] + findings + [swarm.history]).joined(separator: "\n"))
+        throw failure("predicted, but not seen: \(unseen.map(\.description).sorted())")
     }
 
     private static func describe(_ step: RehearsalRequest.Step) -> String {

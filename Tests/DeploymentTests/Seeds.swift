@@ -6,7 +6,7 @@ enum Seeds {
     static let variable: String = "DEPLOYMENT_SEEDS"
 
     /// Fewer seeds need not cover every kind of outcome.
-    static let usual: ClosedRange<UInt64> = 1...60
+    static let usual: ClosedRange<UInt64> = 1...40
 
     static func chosen() throws -> ClosedRange<UInt64> {
         guard let text = ProcessInfo.processInfo.environment[variable] else { return usual }

@@ -46,6 +46,11 @@ struct SimulatedSwarm {
         try play(deployment.request, dataFrom: deployment.specs)
     }
 
+    /// Gives pulls, starts, stops and messages other durations.
+    mutating func varyTiming(_ variant: UInt64) {
+        world.generator = SeededGenerator(seed: world.generator.next() &+ variant)
+    }
+
     mutating func lose(_ node: Int) throws {
         world.crash(node, losingContainers: true)
         try advance(by: 40 * Self.second)

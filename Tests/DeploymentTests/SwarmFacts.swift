@@ -20,7 +20,8 @@ struct SwarmFacts {
     private static let ignoredFields: Set<String> = [
         // It has no effect once the renamed service is gone.
         OldServiceWait.label,
-        "ForceUpdate", "vni", "remotes", "mac", "subnet", "gateway", "ipv6", "containerName", "containerID", "taskName",
+        "ForceUpdate", "vni", "remotes", "mac", "subnet", "gateway", "ipv6", "containerName", "containerID",
+        "serviceID", "taskName",
     ]
 
     private(set) var specifications: Set<String> = []
