@@ -127,8 +127,8 @@ import Testing
         #expect(!handover.isStillHeld(by: giver))
     }
 
-    @Test(arguments: [(1, false), (2, true)])
-    func `a network is pruned only after the rolling update that leaves it`(replicas: Int, waits: Bool) throws {
+    @Test(arguments: [1, 2])
+    func `a network is pruned only after the rolling update that leaves it`(replicas: Int) throws {
         func file(_ network: String) throws -> StackSpecs {
             let service: String = "{image: x, networks: [\(network)], deploy: {replicas: \(replicas)}}"
             return try specs("services: {a: \(service)}\nnetworks: {\(network): {}}")
@@ -136,7 +136,7 @@ import Testing
         let (state, wanted): (StackState, StackSpecs) = (VersionTests.deployed(try file("m")), try file("n"))
         let plan: StackPlan = StackPlan(wanted, over: state, prune: .everything)
         let request: RehearsalRequest = RehearsalRequest(specs: wanted, plan: plan, over: state, awaitsAll: false)
-        #expect(request.steps.last == .remove(kind: .network, name: "st_m") && request.steps.contains(.wait) == waits)
+        #expect(Array(request.steps.suffix(2)) == [.wait, .remove(kind: .network, name: "st_m")])
     }
 
     @Test func `a route stays with its service until a new one runs`() throws {

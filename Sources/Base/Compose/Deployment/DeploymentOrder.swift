@@ -43,7 +43,7 @@ package struct DeploymentOrder: Sendable {
 
     /// `awaitsAll` says whether the user has asked to wait.
     package init(_ specs: StackSpecs, _ plan: StackPlan, over state: StackState, awaitsAll: Bool) {
-        waits = awaitsAll || !plan.obsoleteProxies.isEmpty || Self.leavesPrunedNetworkGradually(plan, over: state)
+        waits = awaitsAll || !plan.obsoleteProxies.isEmpty || Self.leavesPrunedNetwork(plan, over: state)
         bases = plan.changes.filter { $0.kind != .service && $0.action != .remove && $0.action != .keep }
         rollout = StackRollout(specs, plan, over: state, awaitsAll: waits)
         keys = Dictionary(specs.services.map { ($0.spec.name, $0.key) }) { first, _ in first }
@@ -70,17 +70,15 @@ package struct DeploymentOrder: Sendable {
         warnings += RouteHandover.warnings(plan, over: state)
     }
 
-    /// A network can be removed only once all its tasks are stopping, and a rolling update stops them in turn.
-    private static func leavesPrunedNetworkGradually(_ plan: StackPlan, over state: StackState) -> Bool {
+    /// A network can be removed only once all its tasks are stopping, and an update stops none at once.
+    private static func leavesPrunedNetwork(_ plan: StackPlan, over state: StackState) -> Bool {
         func names(_ kind: StackPlan.Kind, _ action: StackPlan.Action) -> Set<String> {
             Set(plan.changes.filter { $0.kind == kind && $0.action == action }.map(\.name))
         }
         let (pruned, updated): (Set<String>, Set<String>) = (names(.network, .remove), names(.service, .update))
         let ids: Set<String> = pruned.union(state.networks.filter { pruned.contains($0.spec.name) }.map(\.id))
         return state.services.map(\.spec).contains { old in
-            guard updated.contains(old.name), !old.isJob, !ids.isDisjoint(with: old.attachments.compactMap(\.target))
-            else { return false }
-            return old.isGlobal || old.replicas > 1 || plan.services[old.name]?.startsFirst == true
+            updated.contains(old.name) && !old.isJob && !ids.isDisjoint(with: old.attachments.compactMap(\.target))
         }
     }
 
