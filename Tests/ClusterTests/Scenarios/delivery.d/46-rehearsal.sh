@@ -77,7 +77,8 @@ lacks out 'private|8461'
 PORT=8461 ends 1 as "$limited" play deploy
 lacks err private
 ends 1 as "$limited" ctl node update --dry-run --availability drain node2
-VERSION=2 ends 2 as "$viewer" play plan
+# A viewer may not read revisions, so it can plan only a new stack.
+ends 2 as "$viewer" ctl stack plan --resolve-image never -c "$files/stack.yml" fresh
 shows err 'was not rehearsed'
 is "the swarm after the rehearsals" "$before" "$(state)"
 
