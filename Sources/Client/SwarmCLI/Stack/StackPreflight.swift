@@ -27,7 +27,7 @@ enum StackPreflight {
         let (report, console): (RehearsalReport?, Console) = (rehearsal?.report, invocation.console)
         // The writes of a deployment return their own warnings.
         let shown: [RehearsalReport.Finding] = (report?.findings ?? []).filter {
-            isPlan || $0.severity == .harm || $0.severity == .warning && $0.kind != .write
+            isPlan || $0.severity == .harm || $0.kind == .prune || $0.severity == .warning && $0.kind != .write
         }
         for finding in shown where !isPlan { console.complain(RehearsalText.line(finding)) }
         console.omit(shown.map(\.text))
@@ -37,7 +37,8 @@ enum StackPreflight {
             for warning in policyWarnings where isPlan { console.complain(warning) }
         }
         guard !isPlan else { return rehearsal }
-        if let refusals = report?.findings(.refusal), !refusals.isEmpty {
+        // A removal that fails at the end is no reason to hold back the services.
+        if let refusals = report?.findings(.refusal).filter({ $0.kind != .prune }), !refusals.isEmpty {
             throw CommandFailure(
                 StackAccount().words(intent.specs.namespace, refusals.map(\.text).joined(separator: "\n")))
         }

@@ -39,8 +39,8 @@ function alerts(plan) {
     texts.length > 0 && notice("bad", h("strong", title), texts.map((text) => h("p", text)), end);
   return [
     alert("This will be refused", refusals, undefined),
-    alert("This harms a working service or its data", harms, refusals.length === 0
-      && h("label.choice", h("input", { type: "checkbox", name: "accept-harm", required: true }), "I accept this")),
+    alert("This harms a working service or its data", harms,
+      h("label.choice", h("input", { type: "checkbox", name: "accept-harm", required: true }), "I accept this")),
     findings(plan, "warning").map((text) => notice("warn", text)),
   ];
 }
