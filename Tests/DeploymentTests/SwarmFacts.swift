@@ -83,6 +83,8 @@ struct SwarmFacts {
     private mutating func add(_ container: SimulatedNode.Container, of owner: String, on node: SimulatedNode) throws {
         guard var request = container.info.request else { return }
         let (id, subject): (String, String) = (request.id, "a container of \(owner)")
+        // It counts the moves of a volume between nodes.
+        request.spec.env?.removeAll { $0.hasPrefix("SWARMD_VOLUME_GENERATION=") }
         effects.formUnion(try lines(json: request.spec, subject))
         (request.id, request.name, request.spec) = ("", "", ContainerSpec())
         request.labels = request.labels.filter { !$0.key.hasPrefix("com.docker.swarm.") }

@@ -58,7 +58,7 @@ facts() {
     docker service inspect --format '{{json .Spec}}' "$service"
     for container in $(docker ps -q --filter "label=com.docker.swarm.service.name=$service"); do
       docker inspect --format '{{.Config.Env}} {{.Config.Cmd}} {{range .Mounts}}{{.Name}}:{{.Destination}}:{{.RW}} {{end}}' "$container"
-      docker exec "$container" sh -c 'for f in /settings /etc/settings; do [ ! -e $f ] || { stat -c "%n %a" $f; cat $f; }; done
+      docker exec "$container" sh -c 'for f in /settings /etc/settings; do [ ! -e $f ] || { stat -c "%n %a" $f; cat $f; echo; }; done
         for name in web www api worker alias; do
           echo $name $(nslookup -type=a $name. | grep -c ^Name) $(nslookup -type=a tasks.$name. | grep -c ^Name)
         done'
