@@ -169,12 +169,12 @@ services:
 volumes: {data: {driver: nosuchvolume}}
 YML
 status 2 "the plan with missing drivers" stack plan -c "$CLUSTER_DIR/pending.yml" --resolve-image never pending
-said 'pending_app: no available node has the log driver nosuchlog'
+said 'pending_app: .*log driver nosuchlog is not installed'
 echo 'services: {app: {image: "busybox:latest", logging: {driver: syslog, options: {syslog-adress: x}}}}' >"$CLUSTER_DIR/log.yml"
 status 2 "the plan with a misspelled log option" stack plan -c "$CLUSTER_DIR/log.yml" --resolve-image never log
 said "log_app: its tasks cannot start .*syslog-adress"
 status 0 "a detached deployment" stack deploy -c "$CLUSTER_DIR/pending.yml" --resolve-image never --timeout 20s pending
-said 'pending_db: no available node has the volume driver nosuchvolume'
+said 'pending_db: .*volume driver nosuchvolume is not installed'
 is "its services" "pending_app pending_db" "$(stack services --format '{{.Name}}' pending | sort | xargs)"
 status 0 "it is removed" stack rm --wait --timeout 60s pending
 cat >"$CLUSTER_DIR/driver.yml" <<'YML'
