@@ -48,7 +48,7 @@ struct TaskEffects {
         if let storage = spec.exclusiveStorage.first { return ", because \(storage) has one writer at a time" }
         guard !spec.startsFirst else { return ", until a new one has started" }
         let remedy: String =
-            trace.before.servingTasks(of: name).count > 1
+            [trace.before, swarm.store].allSatisfy { $0.servingTasks(of: name).count > 1 }
             ? "update fewer tasks at a time (parallelism)" : "set the update order start-first, or run two replicas"
         return ", because old tasks stop before new ones serve. To avoid that, \(remedy)"
     }
