@@ -36,9 +36,10 @@ struct SecondWriters {
 
     /// By the service's spec before or after the change.
     private func isExclusive(_ storage: WritableStorage, of task: SwarmTask, in store: ObjectStore) -> Bool {
-        [before, store].contains { state in
+        let source: String? = task.writableStorage.first { $0.target == storage.target }?.source
+        return [before, store].contains { state in
             state.services[task.serviceID ?? ""]?.spec.writableStorage.contains {
-                $0.target == storage.target && $0.access != .shared
+                $0.source == source && $0.access != .shared
             } == true
         }
     }
