@@ -28,7 +28,7 @@ struct RehearsalRoutes: DaemonFeature {
     init(_ node: NodeParts) {}
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
-        router.on(.POST, RehearsalRequest.route, access: .deployer, stacks: .filtered) { request in
+        router.on(.POST, "/swarmd/rehearsal", access: .deployer, stacks: .filtered) { request in
             let steps: [RehearsalRequest.Step] = try await Self.steps(of: request)
             let store: ObjectStore = try await api.read()
             for step in steps { try Self.requireRights(for: step, request, in: store) }
@@ -36,7 +36,7 @@ struct RehearsalRoutes: DaemonFeature {
                 await Self.play(steps, in: $0, as: principal, api)
             }
         }
-        router.on(.GET, RehearsalRequest.route, access: .viewer, stacks: .filtered) { request in
+        router.on(.GET, "/swarmd/rehearsal", access: .viewer, stacks: .filtered) { request in
             guard let name = request.value("without"), !name.isEmpty else {
                 throw SwarmError(.invalidArgument, "name the node to rehearse without, as in ?without=node2")
             }

@@ -36,7 +36,7 @@ final class VolumeComparisonRoute: DaemonFeature {
     }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
-        router.on(.POST, VolumeComparison.route, access: .deployer, stacks: .filtered) { request in
+        router.on(.POST, "/swarmd/volume-comparison", access: .deployer, stacks: .filtered) { request in
             let data: Data = Data(try await request.body.collect(upTo: Self.maximumBodyBytes).readableBytesView)
             guard let body = try? JSONDecoder().decode(VolumeComparison.Request.self, from: data),
                 body.volumes.count <= VolumeComparison.maximumVolumes
