@@ -195,6 +195,7 @@ def document(rng, method, pattern):
         "/swarmd/services/{id}/alert": lambda: {"alerts": [{"status": "firing", "labels": {"alertname": "fuzz"}, "startsAt": "2030-01-31T12:00:00Z"}]},
         # A backup target has none: restic would write to, or connect to, whatever its address is mutated into.
         "/swarmd/mounts/review": lambda: {"Services": [in_stack()], "Removed": ["absent"]},
+        "/swarmd/rehearsal": lambda: {"Steps": [{"secret": {"spec": FILE}}, {"service": {"spec": in_stack()}}, {"wait": {}}, {"remove": {"kind": "service", "name": "absent"}}]},
         "/swarmd/volume-comparison": lambda: {"Volumes": [{"Name": "absent", "Driver": "local", "Options": {"o": "ro"}, "Labels": {}}]},
         "/swarmd/volumes/{name}/verify": lambda: {"Target": "absent", "Command": "true", "Timeout": "5s"},
         "/swarmd/volume-stacks/{name}/restore": lambda: {"Target": "absent", "At": "12h"},

@@ -26,6 +26,16 @@ edit_says '^Nothing was changed'
 ctl stack rollback -q --no-image-check edits >/dev/null
 eventually 30 "the port after the rollback" edit_answers 8470 a
 
+echo "-- from host mode to the routing mesh"
+edit_mode() {
+  echo "  m: {image: 'busybox:latest', stop_signal: SIGKILL, hostname: m, command: httpd -f -h /etc,"
+  echo "    ports: [{target: 80, published: 8472, mode: $1}], deploy: {replicas: 2, update_config: {monitor: 1ms}}}"
+}
+edit_mode host | edit_deploy
+edit_mode ingress | edit_deploy
+edit_says '^Harm: port 8472/tcp in host mode of service edits_m closes'
+eventually 20 "the port in the routing mesh" edit_answers 8472 m
+
 echo "-- networks and volumes"
 edit_storage() {
   edit_service c 8470:80 'volumes: ["data:/data"]'
