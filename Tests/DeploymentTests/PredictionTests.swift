@@ -26,7 +26,8 @@ import Testing
     private static let kinds: [Kind] = [.outage, .pending, .secondWriter]
     private static let timingsMax: UInt64 = 12
 
-    @Test(arguments: [1, 2]) func `the rehearsal is right`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
+    /// Seed 100 prunes a network that a task still uses, and 390 puts a shared volume in an exclusive one's place.
+    @Test(arguments: [100, 390]) func `the rehearsal is right`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the rehearsal is right for many seeds`() throws {
         let seeds: ClosedRange<UInt64> = try Seeds.chosen()
