@@ -147,7 +147,8 @@ import Testing
         #expect(try writes(from: ["a: " + routed], to: ["a: user: u", "b: " + routed]) == "a b")
         #expect(
             try writes(from: ["a: " + routed, "b: "], to: ["a: ", "b: depends_on: [c], " + routed, "c: "])
-                == "c wait a b")
+                == "c wait b a")
+        #expect(try writes(from: ["a: " + routed, "b: "], to: ["a: ", "b: " + routed]) == "b a")
         #expect(try writes(from: ["a: " + routed], to: ["b: " + routed, "c: depends_on: [b]"]) == "b wait c wait -a")
         #expect(try writes(from: ["a: " + routed], to: ["b: " + other, "c: depends_on: [b]"]) == "b wait c -a")
         let (state, wanted) = (VersionTests.deployed(try stack(["a: " + routed])), try stack(["b: " + routed]))

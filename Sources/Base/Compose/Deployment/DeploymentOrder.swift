@@ -121,7 +121,8 @@ package struct DeploymentOrder: Sendable {
         let start: StackService.Dependency = StackService.Dependency(
             service: taker, condition: .started, restarts: false, isRequired: true)
         if taking.action != .update, giving.action != .replace, onlyGivesUp, graph.add(start, to: giver) { return }
-        if giving.action == .remove, graph.pair(taker, then: giver) { return }
+        // A host without a route loses its certificate too, so a taker that runs already goes first.
+        if giving.action == .remove || taking.action == .update, graph.pair(taker, then: giver) { return }
         if !graph.pair(giver, then: taker) { graph.pair(taker, then: giver) }
     }
 

@@ -182,6 +182,8 @@ eventually 30 "the collector has the span that called the service" \
 
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/certificates.sh
 source "$helpers/certificates.sh"
+# shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/handover.sh
+source "$helpers/handover.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/delivery.d/edge/failures.sh
 source "$helpers/failures.sh"
 
