@@ -13,7 +13,8 @@ import Testing
     /// What could be compared: nothing after a refusal, and only specs if tasks are pending.
     private enum Extent: CaseIterable { case nothing, specs, everything }
 
-    @Test(arguments: [1, 2]) func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
+    /// Seed 832 removes `platform`.
+    @Test(arguments: [1, 832]) func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the path does not matter for many seeds`() throws {
         let seeds: ClosedRange<UInt64> = try Seeds.chosen()

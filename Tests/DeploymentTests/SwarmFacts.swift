@@ -20,6 +20,8 @@ struct SwarmFacts {
     private static let ignoredFields: Set<String> = [
         // It has no effect once the renamed service is gone.
         OldServiceWait.label,
+        // Every deployment warns that it has no effect.
+        "AuxiliaryAddresses",
         "ForceUpdate", "vni", "remotes", "mac", "subnet", "gateway", "ipv6", "containerName", "containerID",
         "serviceID", "taskName",
     ]

@@ -82,6 +82,16 @@ import Testing
         #expect(plan.isEmpty)
     }
 
+    @Test(arguments: [true, false]) func `a platform that leaves the file leaves the service`(isPinned: Bool) throws {
+        let first: StackSpecs = try specs("services: {db: {image: pg, platform: linux/amd64}}")
+        var second: StackSpecs = try specs("services: {db: {image: pg}}")
+        let revision: Revision = Revision(1, of: first)
+        if isPinned { Revision(2, of: revision.specs).clearRemovedPlatforms(in: &second) }
+        let plan: StackPlan = StackPlan(second, over: isPinned ? deployed(first) : revision.state)
+        #expect(plan.changes.map(\.name) == ["st_db"])
+        #expect(plan.services["st_db"]?.taskTemplate.placement?.platforms ?? [] == [])
+    }
+
     @Test func `fields are told with old and new, and whether tasks restart`() throws {
         let text = Self.file.replacing("A: 1, B: 2", with: "A: 3, C: 4").replacing("nginx:1", with: "nginx:2")
             .replacing("replicas: 2", with: "replicas: 5")

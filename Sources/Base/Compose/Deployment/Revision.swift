@@ -24,8 +24,12 @@ package struct Revision: Sendable, Equatable, Codable {
         package var key: String
         package var spec: ServiceSpec
         package var dependencies: [StackService.Dependency]
+        /// True if the file had `platform`.
+        var namesPlatform: Bool?
 
-        enum CodingKeys: String, CodingKey { case key = "Key", spec = "Spec", dependencies = "DependsOn" }
+        enum CodingKeys: String, CodingKey {
+            case key = "Key", spec = "Spec", dependencies = "DependsOn", namesPlatform = "NamesPlatform"
+        }
     }
 
     enum CodingKeys: String, CodingKey {
@@ -49,7 +53,8 @@ package struct Revision: Sendable, Equatable, Codable {
             return spec
         }
         services = specs.services.map {
-            KeptService(key: $0.key, spec: $0.spec, dependencies: $0.dependencies)
+            KeptService(
+                key: $0.key, spec: $0.spec, dependencies: $0.dependencies, namesPlatform: $0.namesPlatform ? true : nil)
         }
     }
 
@@ -59,9 +64,20 @@ package struct Revision: Sendable, Equatable, Codable {
         (specs.networks, specs.externalNetworks) = (networks, externalNetworks)
         (specs.secrets, specs.configs) = (secrets, configs)
         specs.services = services.map {
-            StackService(key: $0.key, spec: $0.spec, dependencies: $0.dependencies)
+            StackService(
+                key: $0.key, spec: $0.spec, dependencies: $0.dependencies, namesPlatform: $0.namesPlatform == true)
         }
         return specs
+    }
+
+    /// Gives an empty list of platforms to each service that has lost its `platform` since this revision. Without a
+    /// list, it would keep the deployed one for as long as its image stays.
+    package func clearRemovedPlatforms(in specs: inout StackSpecs) {
+        let named: Set<String> = Set(services.filter { $0.namesPlatform == true }.map(\.spec.name))
+        for (index, service) in specs.services.enumerated()
+        where !service.namesPlatform && named.contains(service.spec.name) {
+            specs.services[index].spec.taskTemplate.placement?.platforms = []
+        }
     }
 
     /// Whether deploying this and the other would leave the same stack. That only one of them knows an image's digest,

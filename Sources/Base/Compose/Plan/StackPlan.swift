@@ -322,7 +322,8 @@ extension ServiceSpec {
             if plain.familiar == image { new.taskTemplate.containerSpec?.image = pinned }
         }
         if new.taskTemplate.placement?.platforms == nil,
-            new.taskTemplate.containerSpec?.image == old.taskTemplate.containerSpec?.image
+            let image = new.taskTemplate.containerSpec?.image, image == old.taskTemplate.containerSpec?.image,
+            ImageReference(image)?.digest != nil
         {
             new.taskTemplate.placement?.platforms = old.taskTemplate.placement?.platforms
         }

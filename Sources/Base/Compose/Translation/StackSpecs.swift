@@ -32,6 +32,8 @@ package struct StackService: Sendable, Equatable {
     package var key: String
     package var spec: ServiceSpec
     package var dependencies: [Dependency]
+    /// Whether the spec's platform is the file's, and not one that a registry has listed.
+    var namesPlatform: Bool = false
     var added: [AddedSetting] = []
     /// Nil if nothing is added.
     var specWithoutAdded: ServiceSpec?

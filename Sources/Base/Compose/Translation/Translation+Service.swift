@@ -23,6 +23,7 @@ extension Translation {
                 "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
+        service.namesPlatform = spec.taskTemplate.placement?.platforms != nil
         let pairing: AddedSetting? = pair(&service, value)
         guard !isDocker else { return service }
         let keys = AddedKeys(entry, spec)

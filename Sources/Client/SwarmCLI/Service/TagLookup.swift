@@ -29,10 +29,10 @@ enum TagLookup: Sendable {
     func pin(_ task: inout TaskSpec, over deployed: TaskSpec?, keepsPlatforms: Bool) {
         guard case .found(let digest?, var platforms) = self, let image = task.containerSpec?.image else { return }
         task.containerSpec?.image = "\(image)@\(digest)"
-        if platforms.isEmpty, deployed?.digest(pinning: image) == digest {
+        if platforms.isEmpty, task.placement?.platforms != [], deployed?.digest(pinning: image) == digest {
             platforms = deployed?.placement?.platforms ?? []
         }
-        guard !platforms.isEmpty, !keepsPlatforms || task.placement?.platforms == nil else { return }
+        guard !platforms.isEmpty, !keepsPlatforms || task.placement?.platforms ?? [] == [] else { return }
         var placement: Placement = task.placement ?? Placement()
         placement.platforms = platforms
         task.placement = placement

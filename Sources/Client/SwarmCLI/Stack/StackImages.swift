@@ -20,7 +20,9 @@ enum StackImages {
             guard let image = spec.taskTemplate.containerSpec?.image, ImageReference(image)?.digest == nil else {
                 continue
             }
-            users[image, default: []].append(old[spec.name]?.taskTemplate)
+            // The registry lists no platforms for a digest that is known.
+            let lostPlatform: Bool = spec.taskTemplate.placement?.platforms == []
+            users[image, default: []].append(lostPlatform ? nil : old[spec.name]?.taskTemplate)
             let label: String? = spec.labels?[StackLabel.image]
             let isChanged: Bool = old[spec.name].map { $0.labels?[StackLabel.image] != label } ?? true
             if when == "always" || when == "changed" && isChanged { wanted.insert(image) }

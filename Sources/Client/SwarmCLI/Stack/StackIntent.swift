@@ -45,6 +45,7 @@ struct StackIntent {
         let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
+        snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)
         try await StackImages.pin(&resolved, over: snapshot.state, invocation)
         try await StackRenames.mark(&resolved, over: snapshot.state, invocation)
         var intent = try make(

@@ -47,6 +47,14 @@ publish 1
 deploy 1 --wait
 costs 2 "the manager and the task"
 first=$(tasks)
+platforms() { ctl service inspect limits_app | jq -c '.[0].Spec.TaskTemplate.Placement.Platforms'; }
+listed=$(platforms)
+echo 'services: {app: {platform: linux}}' >"$work/platform.yml"
+deploy 1 -c "$work/platform.yml"
+[ "$(platforms)" != "$listed" ] || fail "the file's platform has no effect"
+deploy 1
+is "the platforms after the key has left the file" "$listed" "$(platforms)"
+: >"$work/counted"
 touch "$work/limited"
 for node in 1 2 3; do
   deploy $node
