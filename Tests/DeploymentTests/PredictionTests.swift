@@ -24,10 +24,12 @@ import Testing
     }
 
     private static let kinds: [Kind] = [.outage, .pending, .secondWriter]
-    private static let timingsMax: UInt64 = 12
+    private static let timingsMax: UInt64 = 24
 
     /// Seed 100 prunes a network that a task still uses, and 390 puts a shared volume in an exclusive one's place.
-    @Test(arguments: [100, 390]) func `the rehearsal is right`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
+    /// In 381 the order of two placements matters, and in 971 a volume passes between two updates.
+    @Test(arguments: [100, 381, 390, 971])
+    func `the rehearsal is right`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the rehearsal is right for many seeds`() throws {
         let seeds: ClosedRange<UInt64> = try Seeds.chosen()
@@ -66,7 +68,7 @@ import Testing
     }
 
     /// Everything that happens must be predicted. What is predicted must happen, but can depend on a race between
-    /// two tasks, so the change is played with other timings until it has.
+    /// two tasks, so the change is played with other timings until it has, in the end with one slow service.
     private static func check(
         _ report: RehearsalReport, _ steps: String, _ start: SimulatedSwarm,
         play: (inout SimulatedSwarm) throws -> SwarmError?
@@ -82,7 +84,8 @@ import Testing
         if let reason = report.incomplete { throw failure("incomplete: \(reason)") }
         for timing in 0..<timingsMax {
             swarm = start
-            swarm.varyTiming(timing)
+            let racing: [String] = timing < timingsMax / 2 ? [] : unseen.map(\.service).sorted()
+            swarm.varyTiming(timing, slowService: racing.isEmpty ? nil : racing[Int(timing) % racing.count])
             swarm.watch.start()
             let refusal: SwarmError? = try play(&swarm)
             guard report.findings(.refusal).isEmpty == (refusal == nil) else {

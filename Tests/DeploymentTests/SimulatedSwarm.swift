@@ -47,7 +47,8 @@ struct SimulatedSwarm {
     }
 
     /// Gives pulls, starts, stops and messages other durations.
-    mutating func varyTiming(_ variant: UInt64) {
+    mutating func varyTiming(_ variant: UInt64, slowService: String?) {
+        world.slowService = slowService
         world.generator = SeededGenerator(seed: world.generator.next() &+ variant)
     }
 

@@ -162,7 +162,8 @@ extension World {
             info.request = request
             let assigned = nodes[node].machine?.agent.assignment?.tasks.first { $0.id == task }
             nodes[node].containers[request.id] = SimulatedNode.Container(info: info, task: task, assigned: assigned)
-            schedule(answer(task, .created), after: milliseconds(5...60))
+            let isSlow: Bool = slowService != nil && assigned?.serviceName == slowService
+            schedule(answer(task, .created), after: milliseconds(isSlow ? 5000...6000 : 5...60))
         case .startContainer(let task, let id):
             if let refusal = satisfyClaims(of: task, on: node, isStarting: true) {
                 schedule(answer(task, .failed(.startContainer, refusal)), after: 5_000_000)

@@ -69,6 +69,8 @@ package struct World {
     var clients = Clients()
     var checker = Checker()
     var workloads: [any Workload] = []
+    /// The name of a service whose containers take seconds to prepare, as with a large image.
+    var slowService: String?
     package var coverage = FeatureCoverage()
     var volumes = SimulatedVolumes()
     var failover = SimulatedFailover()

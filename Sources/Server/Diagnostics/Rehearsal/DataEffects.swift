@@ -26,13 +26,15 @@ struct DataEffects {
                 ("an old task of service \(first) and its successor", "set the update order stop-first")
             } else if pair.services[0] == pair.services[1] {
                 ("two tasks of service \(first)", "give each its own, as with {{.Task.Slot}} in the name")
+            } else if own.count == 2, let giver = pair.giver {
+                ("services \(first) and \(own[1])", "take it from \(giver) in a deployment of its own first")
             } else {
                 (
                     own.count == 2 ? "services \(first) and \(own[1])" : "service \(first) and one of another stack",
                     "make one mount read-only, or remove one service first"
                 )
             }
-        let text: String = "\(writers) write to \(pair.storage) at the same time"
+        let text: String = "\(writers) \(pair.giver == nil ? "" : "can ")write to \(pair.storage) at the same time"
         return RehearsalReport.Finding(
             pair.hasData ? .harm : .note, .secondWriter, services: Set(own).sorted(),
             pair.hasData ? "\(text), which can corrupt its data. Unless they are made for that, \(remedy)" : text)

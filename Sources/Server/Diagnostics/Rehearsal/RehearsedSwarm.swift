@@ -21,6 +21,8 @@ struct RehearsedSwarm {
     private var generator: SeededGenerator
     private var plans: Int = 0
     private var revisitAt: Timestamp?
+    /// Whether the last plan has created or changed a task.
+    private var hasPlannedTasks: Bool = false
 
     init(_ store: ObjectStore, at now: Timestamp, loads: [ObjectID: NodeLoad], limits: Rehearsal.Limits) {
         (self.store, self.loads, self.limits) = (store, loads, limits)
@@ -38,8 +40,8 @@ struct RehearsedSwarm {
         let outcome: RequestHandler.Outcome = try handler.handle(request, using: &generator)
         commit(outcome.actions, isRequested: true)
         if case .removeNode(let id, _) = request { commit(AssumedNodes.expiredLeases(on: id, in: store, at: time)) }
-        // The leader plans between two requests too, and frees what the first has given up.
-        _ = plan()
+        // The leader plans between two requests too: it frees what the first has given up, and places its tasks.
+        while plan(), !hasPlannedTasks {}
         guard case .created(_, let warnings) = outcome.response else { return [] }
         return warnings
     }
@@ -107,6 +109,12 @@ struct RehearsedSwarm {
         let plan: Plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: generator.next(), loads: loads)
         store.settled = plan.settled
         revisitAt = plan.revisitAt
+        hasPlannedTasks = plan.actions.contains {
+            switch $0 {
+            case .create(.task), .update(.task): true
+            default: false
+            }
+        }
         commit(plan.actions)
         return !plan.actions.isEmpty || plan.revisitAt == time
     }

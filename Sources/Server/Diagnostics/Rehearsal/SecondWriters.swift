@@ -13,25 +13,46 @@ struct SecondWriters {
         let isOneSlot: Bool
         /// Whether a task wrote there before the change.
         let hasData: Bool
+        /// The one of two services whose new version does not have the storage.
+        let giver: String?
     }
 
     private(set) var pairs: [Pair] = []
     private let before: ObjectStore
+    /// The last state in which nothing moved.
+    var lastRest: ObjectStore
 
-    init(_ before: ObjectStore) { self.before = before }
+    init(_ before: ObjectStore) { (self.before, lastRest) = (before, before) }
 
     mutating func noteStart(of task: SwarmTask, in store: ObjectStore) {
         for own in Self.storage(of: task, in: store) {
-            for (other, held) in Self.writers(of: own, beside: task, in: store) where other.id != task.id {
+            // Here all updates keep step. In a swarm, one that gives up the storage may be the slower.
+            let late: [(task: SwarmTask, storage: WritableStorage)] = Self.writers(of: own, beside: task, in: lastRest)
+                .filter { Self.giver(of: $0.storage, from: $0.task, to: task, in: store) != nil }
+            for (other, held) in Self.writers(of: own, beside: task, in: store) + late where other.id != task.id {
                 guard isExclusive(own, of: task, in: store) || isExclusive(held, of: other, in: store),
                     !haveShared(own, task, other, in: store)
                 else { continue }
                 let pair: Pair = Pair(
                     storage: own.description, services: [task, other].map { $0.serviceName ?? "" }.sorted(),
-                    isOneSlot: task.displayName == other.displayName, hasData: hasData(own, of: task))
+                    isOneSlot: task.displayName == other.displayName, hasData: hasData(own, of: task),
+                    giver: Self.giver(of: held, from: other, to: task, in: store))
                 if !pairs.contains(pair) { pairs.append(pair) }
             }
         }
+    }
+
+    /// Nil if the old task's service keeps the storage, or is removed: a start waits for the tasks of a removed one.
+    private static func giver(
+        of storage: WritableStorage, from old: SwarmTask, to new: SwarmTask, in store: ObjectStore
+    )
+        -> String?
+    {
+        guard old.serviceID != new.serviceID, let spec = store.services[old.serviceID ?? ""]?.spec,
+            let source = old.writableStorage.first(where: { $0.target == storage.target })?.source,
+            !spec.writableStorage.contains(where: { $0.source == source })
+        else { return nil }
+        return spec.name
     }
 
     /// By the service's spec before or after the change.

@@ -138,6 +138,15 @@ private typealias Stage = RehearsalStage
         #expect(renamed.harms == ["removal db"], "\(renamed.text)")
     }
 
+    @Test func `a volume that passes between two updated services can get a second writer`() {
+        var stage = Stage(nodes: 1)
+        stage.deploy(Stage.service("a", volume: "data"), Stage.service("b"))
+        let (giver, taker) = (Stage.service("a"), Stage.service("b", volume: "data"))
+        let together = stage.play(.service(spec: giver), .service(spec: taker))
+        #expect(together.harms.contains("second-writer a b") && together.text.contains("take it from a"))
+        #expect(!stage.play(.service(spec: giver), .wait, .service(spec: taker)).harms.contains("second-writer a b"))
+    }
+
     @Test func `services that already share a volume go on`() {
         var stage = Stage(nodes: 1)
         let (app, cron) = (Stage.service("app", volume: "data"), Stage.service("cron", volume: "data"))
