@@ -5,8 +5,8 @@ import Testing
 enum Seeds {
     static let variable: String = "DEPLOYMENT_SEEDS"
 
-    /// Fewer seeds need not cover every kind of outcome.
-    static let usual: ClosedRange<UInt64> = 1...40
+    /// These cover every kind of outcome, which fewer need not. Only one seed in twenty has a second writer.
+    static let usual: ClosedRange<UInt64> = 361...400
 
     static func chosen() throws -> ClosedRange<UInt64> {
         guard let text = ProcessInfo.processInfo.environment[variable] else { return usual }
