@@ -73,6 +73,12 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
         return stack.map(stacks.contains) ?? false
     }
 
+    /// Whose share of a pool the caller's requests use. Further tokens do not add to it.
+    package var poolOwner: PoolOwner {
+        if let stacks { return .stacks(stacks) }
+        return role == .admin ? .admin : .group("the role \(role.rawValue)")
+    }
+
     package static let daemon = Principal(.daemon, role: .admin)
 
     package var description: String {
