@@ -125,7 +125,8 @@ extension ObjectStore {
             }
             if case .service(let former)? = before { volumes.notePrimary(former, exists: false) }
             if case .service(let new)? = after { volumes.notePrimary(new, exists: true) }
-            for other in volumes.replace(service: service.id, with: after == nil ? nil : service) {
+            let stored: Service? = services[service.id]
+            for other in volumes.replace(service: service.id, with: after == nil ? nil : service, was: stored) {
                 noteChange(of: other, at: index)
             }
             for (id, new) in ServiceUsage.changes(by: service, isRemoved: after == nil, in: self) {

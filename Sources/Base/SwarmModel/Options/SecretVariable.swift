@@ -20,8 +20,12 @@ package struct SecretVariable: Sendable, Equatable, LosslessStringConvertible {
     package var description: String { "\(name)=\(file)" }
     package var path: String { Self.path(of: file) }
 
-    package func secret(in container: ContainerSpec?) -> ObjectID? {
-        container?.secrets?.first { Self.path(of: $0.file?.name ?? $0.secretName) == path }?.secretID
+    /// The container's secrets by ``path``.
+    package static func secrets(in container: ContainerSpec?) -> [String: ObjectID] {
+        let pairs: [(String, ObjectID)] = (container?.secrets ?? []).map {
+            (path(of: $0.file?.name ?? $0.secretName), $0.secretID)
+        }
+        return Dictionary(pairs) { first, _ in first }
     }
 
     /// `NAME=VALUE`, without the final line feed that `echo` and editors add. No error quotes the value.
@@ -40,13 +44,15 @@ package struct SecretVariable: Sendable, Equatable, LosslessStringConvertible {
     static func problems(of spec: ServiceSpec) -> [String] {
         guard spec.labels?[label] != nil else { return [] }
         let container: ContainerSpec? = spec.taskTemplate.containerSpec
-        let files: String = (container?.secrets ?? []).map { $0.file?.name ?? $0.secretName }.joined(separator: ", ")
+        let files: String = (container?.secrets ?? []).prefix(20).map { $0.file?.name ?? $0.secretName }
+            .joined(separator: ", ")
+        let known: [String: ObjectID] = secrets(in: container)
         var taken: Set<Substring> = Set((container?.env ?? []).map { $0.prefix { $0 != "=" } })
         return spec.options.containerSecretEnv.compactMap { variable in
             guard taken.insert(variable.name[...]).inserted else {
                 return "\(label) cannot be used: the variable \(variable.name) is set twice. Remove one"
             }
-            guard variable.secret(in: container) == nil else { return nil }
+            guard known[variable.path] == nil else { return nil }
             // The user may have written the value in place of its file.
             return "\(label) cannot be used: \(variable.name) names no secret file of the service. Add the secret"
                 + (files.isEmpty ? "" : ", or use one of: \(files)")

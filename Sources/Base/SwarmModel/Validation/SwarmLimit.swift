@@ -18,6 +18,14 @@ package struct SwarmLimit: Sendable {
     package static let servicePorts = Self(
         16_384, "published ports per service", "Use the host network instead", field: .ports)
     package static let serviceNetworks = Self(256, "networks per service", "Attach fewer networks")
+    package static let mounts = Self(1024, "mounts per service", "Mount a common parent directory", field: .mounts)
+    package static let serviceSecrets = Self(2048, "secrets per service", "Combine some of them", field: .secrets)
+    package static let serviceConfigs = Self(2048, "configs per service", "Combine some of them", field: .configs)
+    package static let aliases = Self(4096, "network aliases per service", "Use fewer aliases")
+    package static let constraints = Self(1024, "placement constraints per service", "Select the nodes by a label")
+    package static let preferences = Self(64, "placement preferences per service", "Spread over fewer labels")
+    package static let platforms = Self(256, "platforms per service", "List fewer platforms")
+    package static let genericResources = Self(256, "generic resources per service", "Reserve fewer kinds")
     package static let labels = Self(1024, "labels per object", "Remove some labels")
     package static let labelBytes = Self(256 << 10, "bytes of labels per object", "Move large values to a config")
     package static let specBytes = Self(1 << 20, "bytes per specification", "Move large values to a config")
@@ -87,6 +95,27 @@ extension ServiceSpec {
             taskTemplate.containerSpec?.labels, was: old?.taskTemplate.containerSpec?.labels,
             for: "the container of \(subject)")
         try SwarmLimit.specBytes.check(sizeWithoutPorts, was: old?.sizeWithoutPorts, for: subject)
+    }
+
+    /// Checks the lengths of the lists, which bound the work of all later checks.
+    ///
+    /// A stored service may exceed these limits, so only the leader, which knows `old`, can check them.
+    package func checkListLimits(replacing old: ServiceSpec?) throws(SwarmError) {
+        let lists: [(SwarmLimit, (ServiceSpec) -> Int?)] = [
+            (.labels, { $0.labels?.count }), (.serviceNetworks, { $0.attachments.count }),
+            (.servicePorts, { $0.endpointSpec?.ports?.count }),
+            (.mounts, { $0.taskTemplate.containerSpec?.mounts?.count }),
+            (.serviceSecrets, { $0.taskTemplate.containerSpec?.secrets?.count }),
+            (.serviceConfigs, { $0.taskTemplate.containerSpec?.configs?.count }),
+            (.aliases, { $0.attachments.compactMap(\.aliases?.count).reduce(0, +) }),
+            (.constraints, { $0.taskTemplate.placement?.constraints?.count }),
+            (.preferences, { $0.taskTemplate.placement?.preferences?.count }),
+            (.platforms, { $0.taskTemplate.placement?.platforms?.count }),
+            (.genericResources, { $0.taskTemplate.resources?.reservations?.genericResources?.count }),
+        ]
+        for (limit, count) in lists {
+            try limit.check(count(self) ?? 0, was: old.flatMap(count), for: "service \(name)")
+        }
     }
 
     /// Ports have a limit of their own, so only their names count here.

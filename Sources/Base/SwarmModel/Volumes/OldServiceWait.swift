@@ -34,8 +34,7 @@ extension ServiceSpec {
 
     /// The first place that this service writes to, and that overlaps the storage of another service.
     package func firstStorage(alsoIn others: [WritableStorage]) -> WritableStorage? {
-        writableStorage.first { own in
-            !own.source.contains(".Service.") && others.contains { own.overlaps($0, ofSameService: false) }
-        }
+        let index: StorageIndex<WritableStorage> = StorageIndex(others)
+        return writableStorage.first { index.overlaps($0) && !$0.source.contains(".Service.") }
     }
 }

@@ -31,7 +31,7 @@ package struct WritableStorage: Sendable, Hashable, CustomStringConvertible {
     /// Whether the data stays behind when the task moves, as far as the spec shows.
     package let isLocal: Bool
     package fileprivate(set) var access: Access = .shared
-    private let components: [Substring]
+    let components: [Substring]
 
     package var description: String { "\(kind.rawValue) \(source)" }
 

@@ -66,6 +66,10 @@ package struct RouteLabels: Sendable {
     package private(set) var hosts: Set<String> = []
     /// The remaining labels, by their key in lower case and without `traefik.`.
     private var options: [String: String] = [:]
+    package private(set) var objects: Set<Object> = []
+    private var settingsByObject: [Object: [Setting]] = [:]
+    /// The ports of all Traefik services.
+    private var portsByTransport: [String: [TaskPort]] = [:]
 
     /// Nil if there are none.
     package init?(_ labels: [String: String]?) {
@@ -86,7 +90,6 @@ package struct RouteLabels: Sendable {
     }
     package var network: String? { options["swarm.network"] ?? options["docker.network"] }
     package var usesVirtualIP: Bool { Self.isTrue(options["swarm.lbswarm"] ?? options["docker.lbswarm"]) }
-    package var objects: Set<Object> { Set(settings.map(\.object)) }
 
     /// Whether `traefik.enable` is there, with any value.
     package var hasSwitch: Bool { options["enable"] != nil }
@@ -96,14 +99,20 @@ package struct RouteLabels: Sendable {
         objects.filter { $0.kind == kind }.sorted { ($0.name, $0.transport) < ($1.name, $1.transport) }
     }
 
+    /// In the order of their keys.
+    package func settings(of object: Object) -> [Setting] { settingsByObject[object] ?? [] }
+
     package func setting(_ field: String, of object: Object) -> Setting? {
-        settings.first { $0.object == object && $0.field == field }
+        settings(of: object).first { $0.field == field }
     }
 
     /// The ports of this service's tasks to which a router sends its requests.
     package func ports(of router: Object) -> [TaskPort] {
-        let named: [Object]? = setting("service", of: router)?.references
-        return ports { named?.contains($0) ?? ($0.transport == router.transport) }
+        guard let named = setting("service", of: router)?.references else {
+            return portsByTransport[router.transport] ?? []
+        }
+        var seen: Set<Object> = []
+        return named.filter { seen.insert($0).inserted }.flatMap { settings(of: $0) }.compactMap(Self.port)
     }
 
     /// Whether the label names the port of a Traefik service's servers.
@@ -117,15 +126,18 @@ package struct RouteLabels: Sendable {
     package static func ports(of spec: ServiceSpec) -> [TaskPort]? {
         guard let labels = RouteLabels(spec.labels), labels.isEnabled == true else { return nil }
         let isOnlyServer: Bool = labels.settings.allSatisfy { $0.object.kind == .service }
-        let used: [TaskPort] =
-            isOnlyServer ? labels.ports { _ in true } : labels.objects(.router).flatMap(labels.ports(of:))
+        // Routers that name no service all have the same ports.
+        var transports: Set<String> = []
+        let routers: [Object] = labels.objects(.router).filter {
+            labels.setting("service", of: $0) != nil || transports.insert($0.transport).inserted
+        }
+        let used: [TaskPort] = isOnlyServer ? labels.settings.compactMap(port) : routers.flatMap(labels.ports(of:))
         return used.isEmpty ? nil : Array(Set(used).sorted().prefix(TaskPort.maximumChecked))
     }
 
-    private func ports(where isUsed: (Object) -> Bool) -> [TaskPort] {
-        settings.filter { $0.field == "loadbalancer.server.port" && isUsed($0.object) }.compactMap {
-            TaskPort($0.value + ($0.object.transport == "udp" ? "/udp" : "/tcp"))
-        }
+    private static func port(in setting: Setting) -> TaskPort? {
+        guard setting.field == "loadbalancer.server.port" else { return nil }
+        return TaskPort(setting.value + (setting.object.transport == "udp" ? "/udp" : "/tcp"))
     }
 
     /// With the router and the service that Traefik names after the swarm's service, where the labels define none.
@@ -158,6 +170,9 @@ package struct RouteLabels: Sendable {
         let object: Object = Object(transport: transport, kind: kind, name: String(Substring(written[3])))
         let setting: Setting = Setting(key: key, object: object, field: part(4, isRest: true), value: value)
         settings.append(setting)
+        objects.insert(object)
+        settingsByObject[object, default: []].append(setting)
+        if let port = Self.port(in: setting) { portsByTransport[transport, default: []].append(port) }
         if setting.isRule { hosts.formUnion(RouterRule(value)?.hosts ?? []) }
     }
 

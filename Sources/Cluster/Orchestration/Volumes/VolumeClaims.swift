@@ -63,8 +63,8 @@ extension Workspace {
     /// A volume that only sidecars mount does not exist before one of them has started.
     private mutating func hasStarted(_ task: SwarmTask, on name: String) -> Bool {
         guard task.hasStarted, let service = store.services[task.serviceID ?? ""] else { return task.hasStarted }
-        let users: [ObjectID?] = store.volumeMounts(of: service, in: task.spec).filter { $0.matches(name) }
-            .map(\.sidecar)
+        guard store.volumes.mounts(of: service.id).last?.sidecar != nil else { return true }
+        let users: [ObjectID?] = mounts(of: name, task, of: service).map(\.sidecar)
         guard !users.isEmpty, !users.contains(nil) else { return true }
         // A sidecar's start need not bring its partner up for a plan.
         awaitsOtherService = true
@@ -98,21 +98,22 @@ extension Workspace {
         guard let node = store.nodes[task.nodeID ?? ""], !node.cannotStop(task) || task.volumeClaims != nil else {
             return
         }
+        let wanted: Set<String> = Set(names)
         var claims: [VolumeClaim] = (task.volumeClaims ?? []).filter {
-            names.contains($0.name) || mayUse($0.name, task, of: service)
+            wanted.contains($0.name) || mayUse($0.name, task, of: service)
         }
+        let held: [String: [VolumeClaim]] = Dictionary(grouping: claims, by: \.name)
+        var elsewhere: Set<String>?
         for name in names {
-            let claim: VolumeClaim? = claims.first { $0.name == name }
+            let claim: VolumeClaim? = held[name]?.first
             if let claim, let record = store.volumes[name] {
                 guard record.copy != claim.copy || record.node != node.id else { continue }
                 return replaceAtOnce(task, of: service)
             }
             guard !isApart(fromDataOfSidecar: name, task, of: service) else { continue }
             // After a scale-down or an upgrade, it may not be clear yet which node's copy goes on.
-            let isSplit: Bool = tasks.contains { other in
-                other.isLive && other.nodeID ?? node.id != node.id
-                    && store.trackedVolumes(of: service, slot: other.slot ?? 0, in: other.spec).contains(name)
-            }
+            elsewhere = elsewhere ?? volumes(of: tasks, of: service, outside: node)
+            let isSplit: Bool = elsewhere?.contains(name) == true
             if !isSplit, hasLeftData(of: name, on: node, service) { return replaceAtOnce(task, of: service) }
             guard !isSplit, let record = adopt(name, from: task, on: node, of: service) else { continue }
             if claim == nil { claims.append(record.claim) }
@@ -123,9 +124,21 @@ extension Workspace {
         draft.put(.task(claimed))
     }
 
+    private func volumes(of tasks: [SwarmTask], of service: Service, outside node: Node) -> Set<String> {
+        let others: [SwarmTask] = tasks.filter { $0.isLive && $0.nodeID ?? node.id != node.id }
+        return Set(others.flatMap { store.trackedVolumes(of: service, slot: $0.slot ?? 0, in: $0.spec) })
+    }
+
+    /// The mounts of one volume in the task's version of the service.
+    private func mounts(of name: String, _ task: SwarmTask, of service: Service) -> [VolumeMount] {
+        let isPresent: Bool = task.spec.containerSpec?.mounts == service.spec.taskTemplate.containerSpec?.mounts
+        guard !isPresent else { return store.volumes.users(of: name, in: service.id).map(\.mount) }
+        return store.volumeMounts(of: service, in: task.spec).filter { $0.matches(name) }
+    }
+
     /// False once the sidecar for which the task has claimed the volume has gone, or mounts another one.
     private mutating func mayUse(_ name: String, _ task: SwarmTask, of service: Service) -> Bool {
-        if store.volumeMounts(of: service, in: task.spec).contains(where: { $0.matches(name) }) { return true }
+        if !mounts(of: name, task, of: service).isEmpty { return true }
         let hasOldSidecar: Bool = store.sidecars(ofTask: task.id).contains { sidecar in
             !sidecar.isStopped && sidecar.spec != store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate
         }
@@ -137,7 +150,7 @@ extension Workspace {
     /// A new sidecar waits for data that is on another node. Its partner neither stops for that data, nor gives it up.
     private func isApart(fromDataOfSidecar name: String, _ task: SwarmTask, of service: Service) -> Bool {
         guard let record = store.volumes[name], record.hasData, record.node != task.nodeID else { return false }
-        return store.volumeMounts(of: service, in: task.spec).allSatisfy { $0.sidecar != nil || !$0.matches(name) }
+        return mounts(of: name, task, of: service).allSatisfy { $0.sidecar != nil }
     }
 
     /// Whether a scale-down has left the service's only task on another node's copy. The recorded one is not given up.
@@ -160,9 +173,7 @@ extension Workspace {
         if store.volumes[name] == nil {
             record.replaceCopy(with: first, origin: .existing, on: node, hasData: hasStarted(task, on: name))
         } else if record.node != node.id {
-            let writes: Bool = store.volumeMounts(of: service, in: task.spec).contains {
-                $0.isWritable && $0.matches(name)
-            }
+            let writes: Bool = mounts(of: name, task, of: service).contains(where: \.isWritable)
             guard writes, store.volumes.activeOperation(on: name) == nil else { return nil }
             guard otherUsers(of: record, than: service).isEmpty else {
                 record.append(service.spec.name, to: \.separateServices)

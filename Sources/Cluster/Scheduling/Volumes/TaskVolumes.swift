@@ -70,10 +70,11 @@ struct TaskVolumes {
         }
         let records: [TrackedVolume] = names.compactMap { store.volumes[$0] }
         if let move = names.compactMap(store.volumes.activeOperation(on:)).first(where: { $0.action == .move }) {
-            subject = names.first(where: move.names.contains) ?? subject
+            let moving: Set<String> = Set(move.names)
+            subject = names.first(where: moving.contains) ?? subject
             // A volume that the task has gained since the move began would start empty on the target.
             let apart: TrackedVolume? = records.first { record in
-                !move.names.contains(record.name)
+                !moving.contains(record.name)
                     && (store.isBinding(record) && (record.node != move.node || record.isMissing)
                         || store.volumes.activeOperation(on: record.name)?.action == .move)
             }
@@ -131,8 +132,15 @@ struct TaskVolumes {
 
     /// A service that only reads a volume makes no record, and may have started before its writer.
     private func nodeOfReader(in store: ObjectStore) -> ObjectID? {
-        let others: [VolumeIndex.User] = names.flatMap(store.followers(ofVolume:)).filter { $0.service != service.id }
-        return others.flatMap { store.tasks(ofService: $0.service) }.first(where: \.takesRoom)?.nodeID
+        var seen: Set<ObjectID> = [service.id]
+        for name in names {
+            for user in store.volumes.users(of: name) where !seen.contains(user.service) {
+                guard let other = store.services[user.service], store.follows(other, volume: name) else { continue }
+                seen.insert(other.id)
+                if let task = store.tasks(ofService: other.id).first(where: \.takesRoom) { return task.nodeID }
+            }
+        }
+        return nil
     }
 
     /// Records that the volumes are on the task's node, unless they are on their way there. Returns the task's claims.

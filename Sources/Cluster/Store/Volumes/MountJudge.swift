@@ -4,21 +4,30 @@ package import SwarmModel
 /// Gives each mount of a service its ``MountVerdict``, from the present services and the volumes' records.
 package struct MountJudge {
     private let service: Service
-    private let store: ObjectStore
+    private let facts: VolumeFacts
+    private var store: ObjectStore { facts.store }
 
     /// The service must be in the store.
-    package init(_ service: Service, in store: ObjectStore) { (self.service, self.store) = (service, store) }
+    package init(_ service: Service, in store: ObjectStore) { self.init(service, VolumeFacts(store)) }
+
+    /// For one of several services, or for several questions about one.
+    package init(_ service: Service, _ facts: VolumeFacts) { (self.service, self.facts) = (service, facts) }
+
+    /// Those of the service's own mounts of one plain local volume.
+    package func verdicts(ofVolume name: String) -> [MountVerdict] {
+        store.volumes.users(of: name, in: service.id).filter { $0.mount.sidecar == nil }
+            .map { verdict(of: $0.mount, slot: $0.slot ?? 1) }
+    }
 
     /// Without a slot, a name with `{{.Task.Slot}}` gets the verdict of its worst slot. `imageVolumes` are those of the
     /// service's image, for a caller that knows them before a task has reported them.
     package func verdicts(slot: Int? = nil, imageVolumes: [String] = []) -> [MountVerdict] {
         let mounts: [Mount] = service.spec.taskTemplate.containerSpec?.mounts ?? []
         let own: [VolumeMount] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }
+        let ownByPath: [String: VolumeMount] = Dictionary(own.map { ($0.path, $0) }) { first, _ in first }
         let declared: [MountVerdict] = mounts.compactMap { mount in
-            guard let named = own.first(where: { $0.path == mount.mountPoint }) else {
-                return verdict(ofUntracked: mount)
-            }
-            let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? BackupCoverage(store).slots(of: service) : [1])
+            guard let named = ownByPath[mount.mountPoint] else { return verdict(ofUntracked: mount) }
+            let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? facts.backups.slots(of: service) : [1])
             let all: [MountVerdict] = slots.map { verdict(of: named, slot: $0) }
             var worst: MountVerdict? = MountVerdict.Backup.allCases.compactMap { state in
                 all.first { $0.backup == state }
@@ -78,8 +87,7 @@ package struct MountJudge {
         let record: TrackedVolume? = store.volumes[name]
         var verdict = MountVerdict(service: service.spec.name, path: mount.path, kind: .volume, source: name)
         verdict.holdsData = mount.isWritable
-        let followers: [VolumeIndex.User] = store.followers(ofVolume: name)
-        let isTracked: Bool = record != nil || followers.contains(where: \.mount.isWritable) && hasRoomForRecord
+        let isTracked: Bool = record != nil || facts.hasWriter(name) && hasRoomForRecord
         if let record, record.isExternal {
             verdict.fate = record.isShared == true ? .shared : .eachNode
             verdict.fateReason =
@@ -89,7 +97,7 @@ package struct MountJudge {
             return verdictForSidecar(verdict, mount, isTracked: isTracked)
         } else if !mount.hasOneSlot || store.volumes.isPerNode(name) {
             verdict.fateReason = "several tasks use the name"
-            if mayBeSplit(name, mount) {
+            if !mount.isPerSlot, facts.mayBeSplit(name, of: service) {
                 warn(
                     &verdict,
                     "is not shared between nodes: tasks on different nodes see different files. Constrain its services "
@@ -103,7 +111,7 @@ package struct MountJudge {
                     + "the swarm does not track. Rename it, or change the constraints")
         } else if !store.tracksVolumes {
             verdict.fateReason = "not all nodes run a release that tracks volumes"
-        } else if !followers.contains(where: { $0.service == service.id }) {
+        } else if !store.follows(service, volume: name) {
             verdict.fateReason = "the name is another stack's"
         } else if !isTracked {
             verdict.fateReason = hasRoomForRecord ? "no service writes to it" : "the swarm tracks no further volumes"
@@ -117,14 +125,14 @@ package struct MountJudge {
         var verdict: MountVerdict = plain
         let record: TrackedVolume? = store.volumes[verdict.source]
         let partner: Service? = store.partner(of: service.spec)
-        let followers: [VolumeIndex.User] = store.followers(ofVolume: verdict.source)
+        let followers: [VolumeIndex.User] = facts.backups.followers(ofVolume: verdict.source)
         if let record, record.hasData, followers.allSatisfy({ $0.mount.sidecar == service.id }),
             !record.services.contains(partner?.spec.name ?? ""),
             !store.hasSidecar(on: record.name, apartFrom: partner?.id)
         {
             warn(&verdict, "has its data on \(record.hostname), and the sidecar waits on any other node")
         }
-        if isTracked, let partner, followers.contains(where: { $0.service == partner.id }) {
+        if isTracked, let partner, store.follows(partner, volume: verdict.source) {
             if mount.isWritable, waitsOnlyForSidecars(partner) {
                 warn(
                     &verdict,
@@ -138,7 +146,7 @@ package struct MountJudge {
             mount.held(by: partner.spec, for: "") == nil || store.volumes.isPerNode(verdict.source)
         else { return withoutBackup(verdict) }
         verdict.fateReason = "several tasks use the name"
-        if store.nodes.count(where: { $0.satisfies(partner.spec.taskTemplate.placement) }) > 1 {
+        if facts.nodes(suiting: partner).count > 1 {
             warn(
                 &verdict,
                 "stays behind if a task of \(partner.spec.name) changes its node. Give each task a name of its own, as "
@@ -151,31 +159,19 @@ package struct MountJudge {
     private func waitsOnlyForSidecars(_ partner: Service) -> Bool {
         partner.spec.options.volumeOnLoss == nil && !partner.spec.options.placementSticky
             && store.lossPolicy(of: partner) == .wait
-            && store.volumes.mounts(of: partner.id).allSatisfy { $0.sidecar != nil }
-            && store.nodes.count { $0.satisfies(partner.spec.taskTemplate.placement) } > 1
+            && store.volumes.mounts(of: partner.id).first?.sidecar != nil
+            && facts.nodes(suiting: partner).count > 1
     }
 
     private var hasRoomForRecord: Bool { store.volumes.count < TrackedVolume.maximumCount }
 
-    /// Services that run once on each node are meant to have each node's volume, and a sticky slot keeps its own.
-    private func mayBeSplit(_ name: String, _ mount: VolumeMount) -> Bool {
-        let users: [VolumeIndex.User] = store.volumes.users(of: name)
-        let specs: [ServiceSpec] = Set(users.map(\.service)).compactMap { store.services[$0]?.spec }
-        guard !mount.isPerSlot, users.contains(where: \.mount.isWritable), !specs.allSatisfy(\.isGlobal),
-            specs.count > 1 || service.spec.writableStorage.contains(where: { $0.access == .shared })
-        else { return false }
-        return store.nodes.count { node in
-            node.spec.availability != "drain" && specs.contains { node.satisfies($0.taskTemplate.placement) }
-        } > 1
-    }
-
     private func following(_ plain: MountVerdict, _ record: TrackedVolume?) -> MountVerdict {
         var verdict: MountVerdict = plain
-        let waits: Bool = store.lossPolicy(ofVolume: verdict.source) == .wait
+        let waits: Bool = facts.lossPolicy(ofVolume: verdict.source) == .wait
         verdict.fate = .followsTask
         verdict.fateReason = waits ? "the swarm moves it" : "the swarm moves it, but starts empty if its node is lost"
         if !waits, service.spec.options.hasPrimaryProbe { verdict.fateReason += " while another member is the primary" }
-        if store.maximumBackupAge(ofVolume: verdict.source) != nil {
+        if facts.maximumBackupAge(ofVolume: verdict.source) != nil {
             verdict.fateReason = "the swarm moves it, and restores a backup if its node is lost"
         } else if service.spec.options.volumeOnLoss == .restore {
             warn(&verdict, "is not restored automatically: all services that write to it need volume.on-loss=restore")
@@ -191,11 +187,11 @@ package struct MountJudge {
                     : "and the task starts on any one of them"
             if usable != 1 { warn(&verdict, "has data on \(nodes), \(effect)") }
         }
-        let schedules: [Service] = BackupCoverage(store).schedules(saving: verdict.source)
+        let schedules: [Service] = facts.backups.schedules(saving: verdict.source)
         guard let saver = schedules.first(where: { $0.id == service.id }) ?? schedules.first,
             let target = saver.spec.options.backupTarget
         else { return withoutSchedule(verdict, record) }
-        let last: BackupResult? = record.map(BackupCoverage(store).withSharedResults)?.backups(at: target).last
+        let last: BackupResult? = record.map(facts.backups.withSharedResults)?.backups(at: target).last
         if store.resource(ofKind: BackupTarget.kind, named: target) == nil {
             (verdict.backup, verdict.backupReason) = (.failing, "there is no backup target \(target)")
         } else if last?.error != nil {

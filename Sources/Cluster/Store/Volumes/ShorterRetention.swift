@@ -21,7 +21,8 @@ package struct ShorterRetention: Sendable, Equatable {
 
     package static func all(of spec: ServiceSpec, in store: ObjectStore) -> [ShorterRetention] {
         guard spec.options.backupKeep != nil else { return [] }
-        return store.volumes.all.flatMap { all(of: $0, in: store) }.filter { $0.series.service == spec.name }
+        return store.volumes.withBackups(of: spec.name).flatMap { all(of: $0, in: store) }
+            .filter { $0.series.service == spec.name }
     }
 
     package var text: String {

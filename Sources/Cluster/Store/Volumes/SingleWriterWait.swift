@@ -17,10 +17,11 @@ package struct SingleWriterWait {
     /// Nil if the task may start.
     package init?(of task: SwarmTask, in store: ObjectStore) {
         guard !store.volumes.singleWriters.isEmpty, !store.mutations.contains(.allowsSecondWriter) else { return nil }
+        let writers: VolumeWriters = VolumeWriters(store)
         for mount in VolumeMount.written(by: task) {
             let name: String = mount.name(inSlot: task.slot ?? 0)
             let isLocal: Bool = mount.isLocal && store.volumes[name]?.isShared != true
-            guard let cause = Self.cause(for: task, on: name, isLocal: isLocal, in: store) else { continue }
+            guard let cause = Self.cause(for: task, on: name, isLocal: isLocal, writers, in: store) else { continue }
             self.volume = name
             self.cause = cause
             return
@@ -28,7 +29,9 @@ package struct SingleWriterWait {
         return nil
     }
 
-    private static func cause(for task: SwarmTask, on name: String, isLocal: Bool, in store: ObjectStore) -> Cause? {
+    private static func cause(
+        for task: SwarmTask, on name: String, isLocal: Bool, _ writers: VolumeWriters, in store: ObjectStore
+    ) -> Cause? {
         let owners: [VolumeIndex.User] = store.volumes.singleWriters.owners(of: name)
         guard !owners.isEmpty else { return nil }
         let own: Service? = owners.first { $0.service == task.serviceID }.flatMap { store.services[$0.service] }
@@ -43,7 +46,7 @@ package struct SingleWriterWait {
             else { continue }
             return .reserved(service)
         }
-        let writer: SwarmTask? = VolumeWriters(store).active(on: name, node: node).first { other in
+        let writer: SwarmTask? = writers.active(on: name, node: node).first { other in
             other.id != task.id && (own != nil || owners.contains { $0.service == other.serviceID })
                 && (other.status.state >= .assigned || owners.contains { $0.service == other.serviceID })
         }

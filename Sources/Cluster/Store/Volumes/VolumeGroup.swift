@@ -18,12 +18,14 @@ package struct VolumeGroup {
 
     package init(of names: [String], in store: ObjectStore) {
         var (queue, seen): ([String], Set<String>) = (names, [])
-        var seenSlots: Set<[String]> = []
+        var (seenUsers, seenSlots): (Set<[String]>, Set<[String]>) = ([], [])
         while let name = queue.popLast() {
             guard seen.insert(name).inserted, let volume = store.volumes[name] else { continue }
             volumes.append(volume)
             for user in store.followers(ofVolume: name) {
-                guard let service = store.services[user.service] else { continue }
+                guard seenUsers.insert([user.service, user.slot.map(String.init) ?? ""]).inserted,
+                    let service = store.services[user.service]
+                else { continue }
                 var tasks: [SwarmTask] = []
                 store.forEachTask(ofService: service.id) { task in
                     guard task.desiredState <= .complete, !task.status.state.isTerminal else { return }
@@ -45,15 +47,16 @@ extension ObjectStore {
     package func isBinding(_ volume: TrackedVolume) -> Bool {
         guard let node = volume.node else { return false }
         return volume.hasData
-            || VolumeWriters(self).claiming(volume.name, on: node).contains { nodes[node]?.cannotStop($0) == false }
+            || VolumeWriters(self).isClaimed(volume.name, on: node) { nodes[node]?.cannotStop($0) == false }
     }
 }
 
 extension ObjectStore {
     /// The services that still name the volume, and have had a task on its data.
     package func servicesUsingData(of volume: TrackedVolume) -> [Service] {
-        followers(ofVolume: volume.name).compactMap { services[$0.service] }
-            .filter { volume.services.contains($0.spec.name) }
+        volume.services.compactMap(services.named)
+            .filter { volume.services.contains($0.spec.name) && follows($0, volume: volume.name) }
+            .sorted { $0.id < $1.id }
     }
 
     /// Whether the service uses another node's volume of that name. That ends once it can run on the tracked data, and
@@ -63,7 +66,7 @@ extension ObjectStore {
         guard let owner = nodes[volume.node ?? ""], owner.satisfies(service.spec.taskTemplate.placement) else {
             return true
         }
-        let slot: Int? = volumes.users(of: volume.name).first { $0.service == service.id }?.slot
+        let slot: Int? = volumes.users(of: volume.name, in: service.id).first?.slot
         let all: [SwarmTask] = tasks(ofService: service.id).filter { slot == nil || $0.slot == slot }
         let live: [SwarmTask] = all.filter { !$0.status.state.isTerminal }
         var places: [ObjectID?] = (live.isEmpty ? all : live).map { $0.nodeID ?? $0.volumeNode }
@@ -80,13 +83,13 @@ extension ObjectStore {
 
     /// Whether a service that has never used the data has constraints that no node of its users can meet.
     package func isKeptApart(_ service: Service, from volume: TrackedVolume) -> Bool {
-        guard !volume.services.contains(service.spec.name) else { return false }
+        guard !volume.services.contains(service.spec.name),
+            nodes[volume.node ?? ""]?.satisfies(service.spec.taskTemplate.placement) != true
+        else { return false }
         let users: [Service] = servicesUsingData(of: volume)
         guard !users.isEmpty else { return false }
         let own: [Node] = nodes.sorted.filter { $0.satisfies(service.spec.taskTemplate.placement) }
         return !own.isEmpty
-            && !own.contains { node in
-                node.id == volume.node || users.allSatisfy { node.satisfies($0.spec.taskTemplate.placement) }
-            }
+            && !own.contains { node in users.allSatisfy { node.satisfies($0.spec.taskTemplate.placement) } }
     }
 }

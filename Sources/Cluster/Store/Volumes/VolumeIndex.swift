@@ -12,14 +12,19 @@ package struct VolumeIndex: Sendable {
         package let slot: Int?
     }
 
+    /// With more mounts of one name than this, a change that asks nothing of the other services does not have them
+    /// planned again. Otherwise a stack would cost the square of its size.
+    private static let maximumWokenUsers: Int = 8
+
     private var records: TreeDictionary<String, TrackedVolume> = [:]
     private var operationsByID: TreeDictionary<ObjectID, VolumeOperation> = [:]
     /// The active operation of each volume.
     private var operationIDs: TreeDictionary<String, ObjectID> = [:]
     private var verificationIDs: Set<ObjectID> = []
     private var namesByNode = MultiIndex()
-    private var mountsByService: TreeDictionary<ObjectID, [VolumeMount]> = [:]
-    private var servicesByKey = MultiIndex()
+    /// By the services whose backups the records list.
+    private var namesBySeries = MultiIndex()
+    private var mountIndex = MountIndex()
     /// The IDs of the services with a `primary.*` probe, and of the records of their last primaries.
     private var primariesByStack = MultiIndex()
     /// The volumes of the services with `volume.single-writer`.
@@ -31,6 +36,8 @@ package struct VolumeIndex: Sendable {
     /// By name.
     package var all: [TrackedVolume] { records.values.sorted { $0.name < $1.name } }
     package func owned(by node: ObjectID) -> [TrackedVolume] { namesByNode[node].compactMap { records[$0] } }
+    /// By name.
+    func withBackups(of service: String) -> [TrackedVolume] { namesBySeries[service].compactMap { records[$0] } }
 
     /// Whether the stack has a service with a `primary.*` probe. A record says so too, because the services of a stack
     /// are removed and created one by one.
@@ -67,21 +74,20 @@ package struct VolumeIndex: Sendable {
     package func activeOperation(on name: String) -> VolumeOperation? { operationIDs[name].flatMap(operation(id:)) }
 
     /// Of the service's present version, followed by those that it holds for its sidecars.
-    package func mounts(of service: ObjectID) -> [VolumeMount] { mountsByService[service] ?? [] }
+    package func mounts(of service: ObjectID) -> [VolumeMount] { mountIndex.mounts(of: service) }
 
     /// Every service that names the volume, in the order of their IDs, whether or not it follows the record.
-    package func users(of name: String) -> [User] {
-        (servicesByKey[name] + servicesByKey[VolumeMount.key(of: name)]).sorted().flatMap { id in
-            mounts(of: id).filter { $0.matches(name) }.map { User(service: id, mount: $0, slot: $0.slot(of: name)) }
-        }
-    }
+    package func users(of name: String) -> [User] { mountIndex.users(of: name) }
+
+    /// Those of one service.
+    package func users(of name: String, in service: ObjectID) -> [User] { mountIndex.users(of: name, in: service) }
 
     /// Whether several slots of a service write to the name, each on its node's copy.
     package func hasSeveralWriters(_ name: String) -> Bool {
         let all: [User] = users(of: name)
+        let sidecars: Set<ObjectID> = Set(all.compactMap(\.mount.sidecar))
         return all.contains { user in
-            user.mount.isWritable && !user.mount.hasOneSlot && !user.mount.isOneOff
-                && !all.contains { $0.mount.sidecar == user.service }
+            user.mount.isWritable && !user.mount.hasOneSlot && !user.mount.isOneOff && !sidecars.contains(user.service)
         }
     }
 
@@ -90,10 +96,8 @@ package struct VolumeIndex: Sendable {
     ///
     /// The same holds for a name that only the sidecars of several services write to: nothing keeps those together.
     package func isPerNode(_ name: String) -> Bool {
-        let writers: [User] = users(of: name).filter(\.mount.isWritable)
-        let single: [User] = writers.filter(\.mount.hasOneSlot)
-        guard let first = single.first else { return !writers.isEmpty }
-        return single.allSatisfy { $0.mount.sidecar != nil } && single.contains { $0.service != first.service }
+        let writers: MountIndex.Writers = mountIndex.writers(of: name)
+        return writers.single.isEmpty ? writers.exist : !writers.haveOwnMount && writers.single.count > 1
     }
 
     /// Returns the services whose plans the change may affect.
@@ -101,7 +105,9 @@ package struct VolumeIndex: Sendable {
         var names: [String] = []
         switch (new ?? old)?.spec.kind {
         case TrackedVolume.kind:
-            if let record = try? old?.spec.payload(as: TrackedVolume.self) {
+            let former: TrackedVolume? = try? old?.spec.payload(as: TrackedVolume.self)
+            if let record = former {
+                for state in record.series ?? [] { namesBySeries.remove(record.name, under: state.series.service) }
                 records[record.name] = nil
                 namesByNode.remove(record.name, under: record.node ?? "")
                 if record.primarySince != nil { primariesByStack.remove(old?.id ?? "", under: record.stack ?? "") }
@@ -111,7 +117,8 @@ package struct VolumeIndex: Sendable {
                 records[record.name] = record
                 namesByNode.insert(record.name, under: record.node ?? "")
                 if record.primarySince != nil { primariesByStack.insert(new?.id ?? "", under: record.stack ?? "") }
-                names = [record.name]
+                for state in record.series ?? [] { namesBySeries.insert(record.name, under: state.series.service) }
+                names = former?.gainsOnlyUser(in: record) == true && isCrowded(record.name) ? [] : [record.name]
             }
         case VolumeOperation.kind:
             if let former = operationsByID.removeValue(forKey: old?.id ?? ""), former.isActive {
@@ -127,26 +134,44 @@ package struct VolumeIndex: Sendable {
             names = operation.names
         case VolumeSurvey.kind:
             survey = try? new?.spec.payload(as: VolumeSurvey.self)
-            return survey == nil ? Array(mountsByService.keys) : []
+            return survey == nil ? mountIndex.services : []
         default: break
         }
         return names.flatMap { users(of: $0).map(\.service) }
     }
 
     /// `new` is nil if the service has been removed. Returns the other services whose plans the change may affect.
-    mutating func replace(service id: ObjectID, with new: Service?) -> [ObjectID] {
+    mutating func replace(service id: ObjectID, with new: Service?, was old: Service?) -> [ObjectID] {
         singleWriters.replace(id, with: new)
-        return replace(mountsOf: id, with: new.map { VolumeMount.all(of: $0) } ?? [])
+        // A further user can only hold a move or a loss up, and its own plan asks for what it needs.
+        let asksNothing: Bool = new.map { old?.sharesVolumes(like: $0) ?? true } ?? false
+        return replace(mountsOf: id, with: new.map { VolumeMount.all(of: $0) } ?? [], asksNothing: asksNothing)
     }
 
     /// Returns the other services whose plans the change may affect.
-    mutating func replace(mountsOf id: ObjectID, with new: [VolumeMount]) -> [ObjectID] {
-        let old: [VolumeMount] = mounts(of: id)
-        guard !old.isEmpty || !new.isEmpty else { return [] }
-        for mount in old { servicesByKey.remove(id, under: mount.key) }
-        for mount in new { servicesByKey.insert(id, under: mount.key) }
-        mountsByService[id] = new.isEmpty ? nil : new
-        return (old + new).flatMap { servicesByKey.unordered($0.key) }.filter { $0 != id }
+    mutating func replace(mountsOf id: ObjectID, with new: [VolumeMount], asksNothing: Bool = false) -> [ObjectID] {
+        let names: [String] = Array(Set((mounts(of: id) + new).map { $0.name(inSlot: 1) }))
+        let werePerNode: [Bool] = names.map { isPerNode($0) }
+        mountIndex.replace(mountsOf: id, with: new)
+        var others: Set<ObjectID> = []
+        for (name, wasPerNode) in zip(names, werePerNode) {
+            if asksNothing, isCrowded(name), isPerNode(name) == wasPerNode { continue }
+            for user in users(of: name) where user.service != id { others.insert(user.service) }
+        }
+        return others.sorted()
+    }
+
+    private func isCrowded(_ name: String) -> Bool { users(of: name).count > Self.maximumWokenUsers }
+}
+
+extension Service {
+    /// Whether two versions are the same to the other users of their volumes.
+    fileprivate func sharesVolumes(like other: Service) -> Bool {
+        let (own, theirs): (TaskSpec, TaskSpec) = (spec.taskTemplate, other.spec.taskTemplate)
+        return own.containerSpec?.mounts == theirs.containerSpec?.mounts && own.placement == theirs.placement
+            && own.resources == theirs.resources && spec.mode == other.spec.mode && volumeRule == other.volumeRule
+            && spec.options.labels == other.spec.options.labels
+            && spec.labels?[StackLabel.namespace] == other.spec.labels?[StackLabel.namespace]
     }
 }
 
@@ -161,6 +186,12 @@ extension ObjectStore {
         return volumes.users(of: name).filter { user in
             user.mount.hasOneSlot && services[user.service].map { record?.applies(to: $0, in: self) ?? true } == true
         }
+    }
+
+    /// Whether the service is one of ``followers(ofVolume:)``.
+    package func follows(_ service: Service, volume name: String) -> Bool {
+        !volumes.isPerNode(name) && volumes.users(of: name, in: service.id).contains(where: \.mount.hasOneSlot)
+            && volumes[name]?.applies(to: service, in: self) ?? true
     }
 
     /// The volumes, by name, whose records decide where a slot runs. One without a record gets it with its first task.
@@ -194,10 +225,11 @@ extension ObjectStore {
     /// The volumes of its service that a one-off command claims.
     package func trackedVolumes(ofCommand job: Service) -> [String] {
         guard let parent = parent(of: job.spec), !mutations.contains(.movesBesideOneOff) else { return [] }
+        let tracked: Memo<Int, Set<String>> = Memo()
         let names: [String] = volumes.mounts(of: job.id).compactMap { mount in
             let name: String = mount.name(inSlot: 0)
-            let slot: Int = volumes.users(of: name).first { $0.service == parent.id }?.slot ?? 1
-            let isTracked: Bool = trackedVolumes(of: parent, slot: slot).contains(name)
+            let slot: Int = volumes.users(of: name, in: parent.id).first?.slot ?? 1
+            let isTracked: Bool = tracked.value(for: slot) { Set(trackedVolumes(of: parent, slot: slot)) }.contains(name)
             return isTracked && (mount.isWritable || volumes[name] != nil) ? name : nil
         }
         return Set(names).sorted()
@@ -212,18 +244,36 @@ extension ObjectStore {
 
     /// `wait` if any service that writes to the volume says so.
     package func lossPolicy(ofVolume name: String) -> VolumeLossPolicy {
-        let policies: [VolumeLossPolicy] = followers(ofVolume: name).filter(\.mount.isWritable)
-            .compactMap { services[$0.service].map(lossPolicy(of:)) }
-        return policies.isEmpty ? cluster?.lossPolicy ?? .wait : policies.contains(.wait) ? .wait : .startEmpty
+        var found: VolumeLossPolicy?
+        for service in writingFollowers(ofVolume: name) {
+            guard lossPolicy(of: service) != .wait else { return .wait }
+            found = .startEmpty
+        }
+        return found ?? cluster?.lossPolicy ?? .wait
     }
 
     /// The age up to which a backup is restored automatically; nil unless all services that write to it ask for that.
     package func maximumBackupAge(ofVolume name: String) -> Duration? {
-        let ages: [Duration?] = followers(ofVolume: name).filter(\.mount.isWritable).map { user in
-            guard let options = services[user.service]?.spec.options, options.fenceAfter != nil else { return nil }
-            return options.volumeOnLoss == .restore ? options.volumeMaxAge : nil
+        var shortest: Duration?
+        for service in writingFollowers(ofVolume: name) {
+            let options: ServiceOptions = service.spec.options
+            guard options.fenceAfter != nil, options.volumeOnLoss == .restore, let age = options.volumeMaxAge else {
+                return nil
+            }
+            shortest = min(shortest ?? age, age)
         }
-        return ages.contains(nil) ? nil : ages.compactMap(\.self).min()
+        return shortest
+    }
+
+    /// Lazy, because the first one usually decides.
+    private func writingFollowers(ofVolume name: String) -> some Sequence<Service> {
+        let (record, users): (TrackedVolume?, [VolumeIndex.User]) = (
+            volumes[name], volumes.isPerNode(name) ? [] : volumes.users(of: name)
+        )
+        return users.lazy.compactMap { (user: VolumeIndex.User) -> Service? in
+            guard user.mount.isWritable, user.mount.hasOneSlot, let service = services[user.service] else { return nil }
+            return record?.applies(to: service, in: self) ?? true ? service : nil
+        }
     }
 
     /// Whether the volume's data is out of reach: its node is down or removed, or no longer has it.
@@ -234,6 +284,12 @@ extension ObjectStore {
 }
 
 extension TrackedVolume {
+    fileprivate func gainsOnlyUser(in new: TrackedVolume) -> Bool {
+        var same: TrackedVolume = new
+        same.services = services
+        return same == self && !services.isEmpty && new.services.count >= services.count
+    }
+
     /// A service that its admission policy keeps from another stack's volume must not make that volume move.
     fileprivate func applies(to service: Service, in store: ObjectStore) -> Bool {
         if let rule = service.volumeRule, rule.covers(name), stack != nil, stack != rule.stack { return false }

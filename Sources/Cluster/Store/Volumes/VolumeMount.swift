@@ -8,7 +8,7 @@ package struct VolumeMount: Sendable, Equatable {
     private static let slotMark: String = "#"
 
     /// The name, cut where the slot's number goes.
-    private let parts: [String]
+    let parts: [String]
     /// In the container.
     package let path: String
     package let isWritable: Bool
@@ -22,8 +22,6 @@ package struct VolumeMount: Sendable, Equatable {
     package private(set) var sidecar: ObjectID?
 
     package var isPerSlot: Bool { parts.count > 1 }
-    /// Equal for all names that a per-slot mount can have.
-    var key: String { isPerSlot ? Self.key(of: parts.joined()) : parts[0] }
 
     package func name(inSlot slot: Int) -> String { parts.joined(separator: String(slot)) }
 
@@ -37,25 +35,19 @@ package struct VolumeMount: Sendable, Equatable {
 
     package func matches(_ name: String) -> Bool { isPerSlot ? slot(of: name) != nil : parts[0] == name }
 
-    static func key(of name: String) -> String { slotMark + name.filter { !$0.isNumber } }
-
     /// The mounts of a version of the service, by default the present one.
     ///
     /// A mount with driver options is left out, because its data lies elsewhere. So is a name that depends on the node,
     /// unless `node` is given.
     package static func all(of service: Service, in template: TaskSpec? = nil, on node: Node? = nil) -> [VolumeMount] {
-        ((template ?? service.spec.taskTemplate).containerSpec?.mounts ?? []).compactMap { mount in
-            guard mount.isLocalVolume, mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil
-            else { return nil }
-            return VolumeMount(mount, of: service, on: node)
+        mounts(of: service, in: template ?? service.spec.taskTemplate, on: node) { mount in
+            mount.isLocalVolume && (mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil)
         }
     }
 
     /// The service's writable mounts of named volumes, wherever their data lies.
     package static func written(by service: Service) -> [VolumeMount] {
-        (service.spec.taskTemplate.containerSpec?.mounts ?? []).compactMap { mount in
-            WritableStorage(mount)?.kind == .volume ? VolumeMount(mount, of: service, on: nil) : nil
-        }
+        mounts(of: service, in: service.spec.taskTemplate, on: nil) { WritableStorage($0)?.kind == .volume }
     }
 
     /// The same for a task, whose service may have changed or gone.
@@ -74,8 +66,20 @@ package struct VolumeMount: Sendable, Equatable {
         return mount
     }
 
-    private init?(_ mount: Mount, of service: Service, on node: Node?) {
-        guard let parts = Self.parts(of: mount.source ?? "", service, node) else { return nil }
+    private static func mounts(
+        of service: Service, in template: TaskSpec, on node: Node?, where isWanted: (Mount) -> Bool
+    ) -> [VolumeMount] {
+        let wanted: [Mount] = template.containerSpec?.mounts?.filter(isWanted) ?? []
+        let needsLabels: Bool = wanted.contains { hasTemplate($0.source ?? "") }
+        let labels: TemplateValue = .map((needsLabels ? service.spec.labels ?? [:] : [:]).mapValues { .string($0) })
+        return wanted.compactMap { mount in
+            parts(of: mount.source ?? "", service, labels, node).map { VolumeMount(mount, parts: $0, of: service) }
+        }
+    }
+
+    private static func hasTemplate(_ source: String) -> Bool { source.utf8.contains(UInt8(ascii: "{")) }
+
+    private init(_ mount: Mount, parts: [String], of service: Service) {
         self.parts = parts
         path = mount.mountPoint
         isWritable = mount.readOnly != true
@@ -90,11 +94,12 @@ package struct VolumeMount: Sendable, Equatable {
         !spec.isOneOff && !spec.isSidecar && (isPerSlot ? !spec.isGlobal : spec.settingForSeveralTasks == nil)
     }
 
-    private static func parts(of source: String, _ service: Service, _ node: Node?) -> [String]? {
-        guard source.utf8.contains(UInt8(ascii: "{")) else { return [source] }
+    private static func parts(of source: String, _ service: Service, _ labels: TemplateValue, _ node: Node?)
+        -> [String]?
+    {
+        guard hasTemplate(source) else { return [source] }
         guard let template = try? Template(parsing: source, missingKey: .error) else { return nil }
         func expanded(slot: String) -> String? {
-            let labels: TemplateValue = .map((service.spec.labels ?? [:]).mapValues { .string($0) })
             var values: [String: TemplateValue] = [
                 "Service": .map(["ID": .string(service.id), "Name": .string(service.spec.name), "Labels": labels]),
                 "Task": .map(["Slot": .string(slot)]),

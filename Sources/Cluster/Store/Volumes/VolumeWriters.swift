@@ -13,16 +13,32 @@ package import SwarmModel
 /// All lists are in the order of the tasks' IDs, and have no task that has ended.
 package struct VolumeWriters {
     private let store: ObjectStore
+    /// By node, and then by volume.
+    private let claimants: Memo<ObjectID, [String: [SwarmTask]]> = Memo()
+    private let activeWriters: Memo<ObjectID?, [String: [SwarmTask]]> = Memo()
 
     package init(_ store: ObjectStore) { self.store = store }
 
     /// The tasks on the node that have claimed the volume. They bind it to that node.
     package func claiming(_ name: String, on node: ObjectID) -> [SwarmTask] {
-        var found: [SwarmTask] = []
-        store.forEachTask(onNode: node) { task in
-            if !task.status.state.isTerminal, task.claims(name) { found.append(task) }
+        let all: [String: [SwarmTask]] = claimants.value(for: node) {
+            var found: [String: [SwarmTask]] = [:]
+            store.forEachTask(onNode: node) { task in
+                guard !task.status.state.isTerminal else { return }
+                for claim in task.volumeClaims ?? [] { found[claim.name, default: []].append(task) }
+            }
+            return found
         }
-        return found.sorted { $0.id < $1.id }
+        return Self.sorted(all[name] ?? [])
+    }
+
+    /// Whether one of ``claiming(_:on:)`` meets the condition.
+    func isClaimed(_ name: String, on node: ObjectID, by matches: (SwarmTask) -> Bool) -> Bool {
+        var isFound: Bool = false
+        store.forEachTask(onNode: node) { task in
+            if !isFound, !task.status.state.isTerminal, task.claims(name) { isFound = matches(task) }
+        }
+        return isFound
     }
 
     /// The tasks that have the volume's present copy.
@@ -43,16 +59,20 @@ package struct VolumeWriters {
 
     /// The tasks that have been told to start, and write to the volume. `node` is nil if a server has its data.
     func active(on name: String, node: ObjectID?) -> [SwarmTask] {
-        var found: [SwarmTask] = []
-        func visit(_ task: SwarmTask) {
-            guard task.desiredState > .ready, !task.status.state.isTerminal,
-                store.nodes[task.nodeID ?? ""]?.cannotStop(task) != true,
-                VolumeMount.written(by: task).contains(where: { $0.name(inSlot: task.slot ?? 0) == name })
-            else { return }
-            found.append(task)
+        let all: [String: [SwarmTask]] = activeWriters.value(for: node) {
+            var found: [String: [SwarmTask]] = [:]
+            func visit(_ task: SwarmTask) {
+                guard task.desiredState > .ready, !task.status.state.isTerminal,
+                    store.nodes[task.nodeID ?? ""]?.cannotStop(task) != true
+                else { return }
+                for mount in VolumeMount.written(by: task) {
+                    found[mount.name(inSlot: task.slot ?? 0), default: []].append(task)
+                }
+            }
+            if let node { store.forEachTask(onNode: node, visit) } else { store.tasks.forEach(visit) }
+            return found
         }
-        if let node { store.forEachTask(onNode: node, visit) } else { store.tasks.forEach(visit) }
-        return Self.sorted(found)
+        return Self.sorted(all[name] ?? [])
     }
 
     /// The tasks that are being stopped, and write to storage that the task must have to itself. They are of its slot,
@@ -60,13 +80,13 @@ package struct VolumeWriters {
     package func rivals(of task: SwarmTask, for exclusive: [WritableStorage], among slot: [SwarmTask]) -> [SwarmTask] {
         guard !exclusive.isEmpty else { return [] }
         func isRival(_ other: SwarmTask) -> Bool {
-            isStopping(other)
-                && exclusive.contains { own in
-                    (own.access != .perSlot || other.slot == task.slot)
-                        && other.writableStorage.contains {
-                            own.overlaps($0, ofSameService: other.serviceID == task.serviceID)
-                        } && (other.serviceName == task.serviceName || !own.source.contains(".Service."))
-                }
+            guard isStopping(other) else { return false }
+            let held: StorageIndex<WritableStorage> = StorageIndex(other.writableStorage)
+            return exclusive.contains { own in
+                (own.access != .perSlot || other.slot == task.slot)
+                    && held.overlaps(own, ofSameService: other.serviceID == task.serviceID)
+                    && (other.serviceName == task.serviceName || !own.source.contains(".Service."))
+            }
         }
         var found: [SwarmTask] = slot.filter(isRival)
         for id in store.taskIDsToRemove { store.tasks.visit(id) { if isRival($0) { found.append($0) } } }

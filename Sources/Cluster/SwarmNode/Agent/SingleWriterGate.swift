@@ -7,7 +7,7 @@ import SwarmModel
 struct SingleWriterGate: Sendable {
     private struct Writer: Sendable {
         let containerID: String
-        let volumes: [String]
+        let volumes: Set<String>
         var service: String?
         var isSingle: Bool = false
         /// It has a process, or has been admitted.
@@ -23,7 +23,7 @@ struct SingleWriterGate: Sendable {
         guard task.spec.containerSpec?.mounts?.isEmpty == false else { return }
         guard !machine.hasEnded || machine.desired <= .running && !machine.isGone else { return writers[task.id] = nil }
         var writer: Writer =
-            writers[task.id] ?? Writer(containerID: machine.containerID, volumes: Self.volumes(of: task, hostname))
+            writers[task.id] ?? Writer(containerID: machine.containerID, volumes: Set(Self.volumes(of: task, hostname)))
         writer.service = task.serviceName
         writer.isSingle = task.isSingleWriter
         writer.isWriting = machine.needsLease
@@ -33,12 +33,11 @@ struct SingleWriterGate: Sendable {
     /// Returns what the task waits for. If that is nothing, the task has its volumes from now on.
     mutating func admit(_ id: ObjectID) -> String? {
         guard let own = writers[id] else { return nil }
-        for volume in own.volumes {
-            // A service has its volume also between two tasks, or a waiting writer would keep it down.
-            let rivals: [String] = writers.compactMap { other, writer in
-                let excludes: Bool = own.isSingle ? writer.isWriting : writer.isSingle
-                return excludes && other != id && writer.volumes.contains(volume) ? writer.containerID : nil
-            }
+        // A service has its volume also between two tasks, or a waiting writer would keep it down.
+        let excluding: [Writer] = writers.filter { $0 != id && (own.isSingle ? $1.isWriting : $1.isSingle) }
+            .map(\.value)
+        for volume in own.volumes.sorted() {
+            let rivals: [String] = excluding.filter { $0.volumes.contains(volume) }.map(\.containerID)
             let others: [String] = own.isSingle ? standaloneWriters.filter { $1.contains(volume) }.map(\.key) : []
             guard let rival = others.min() ?? rivals.min().map({ String($0.prefix(12)) }) else { continue }
             return "volume \(volume): container \(rival) has it, and volume.single-writer allows no second writer"

@@ -14,7 +14,7 @@ struct StorageGate: Sendable {
         var service: ObjectID?
         var slot: Int?
         /// The container's paths whose storage the service's other slots may write to.
-        var sharedPaths: [String] = []
+        var sharedPaths: Set<String> = []
         /// Whether the task is meant to run beside the previous task of its slot.
         var overlapsInSlot: Bool = false
         var devices: [String] = []
@@ -31,9 +31,9 @@ struct StorageGate: Sendable {
         private func conflict(with other: Writer) -> WritableStorage? {
             let isSameService: Bool = service == other.service
             let mayShare: Bool = isSameService && (slot != other.slot || overlapsInSlot)
+            let held: StorageIndex<WritableStorage> = StorageIndex(other.storage)
             return storage.first { own in
-                !(mayShare && sharedPaths.contains(own.target))
-                    && other.storage.contains { own.overlaps($0, ofSameService: isSameService) }
+                !(mayShare && sharedPaths.contains(own.target)) && held.overlaps(own, ofSameService: isSameService)
             }
         }
     }
@@ -60,7 +60,7 @@ struct StorageGate: Sendable {
         let expanded: ContainerSpec = (try? TaskTemplate(task, hostname: hostname).expand(spec)) ?? spec
         let writer = Writer(
             containerID: machine.containerID, storage: WritableStorage.all(in: expanded, options: task.options),
-            service: task.serviceID, slot: task.slot, sharedPaths: task.sharedPaths ?? [],
+            service: task.serviceID, slot: task.slot, sharedPaths: Set(task.sharedPaths ?? []),
             overlapsInSlot: task.isCanary == true || task.replacement?.order == .startFirst,
             devices: task.devices ?? [])
         if machine.isStopping { stopping[id] = writer } else { starting[id] = writer }

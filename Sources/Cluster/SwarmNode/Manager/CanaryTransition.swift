@@ -133,8 +133,9 @@ struct CanaryTransition {
         if let own = spec.exclusiveStorage.first { return own }
         // The stable version follows the new count, also if only the new version can do without its storage.
         guard max(spec.replicas, spec.options.autoscaleMax ?? 1) > 1 else { return nil }
+        let kept: StorageIndex<WritableStorage> = StorageIndex(spec.writableStorage)
         return (old.stableSpec ?? old.spec).exclusiveStorage.first { held in
-            held.access == .single && !spec.writableStorage.contains { held.overlaps($0, ofSameService: true) }
+            held.access == .single && !kept.overlaps(held, ofSameService: true)
         }
     }
 

@@ -13,6 +13,7 @@ extension RequestHandler {
         var spec = try normalized(asked)
         if spec.name.isEmpty { spec.name = RandomName.next(using: &generator) }
         try spec.validate()
+        try spec.checkListLimits(replacing: store.parent(of: spec)?.spec)
         try OptionValidation.check(spec, stored: [])
         guard spec.takeAction(stored: nil) == nil else { throw CanaryTransition.nothingToPromote(spec.name) }
         try TaskTemplate.check(spec)
@@ -59,6 +60,10 @@ extension RequestHandler {
         if let revision = options.revision { try store.checkReferences(ofRevision: revision, asked) }
         var spec = try normalized(asked)
         try spec.validate()
+        // A service may always return to the size that it has had.
+        if options.revision == nil, (try? spec.checkListLimits(replacing: service.previousSpec)) == nil {
+            try spec.checkListLimits(replacing: service.spec)
+        }
         try OptionValidation.check(spec, stored: [service.spec, service.previousSpec].compactMap(\.self))
         let action = spec.takeAction(stored: service.spec)
         try TaskTemplate.check(spec)

@@ -4,10 +4,11 @@ import SwarmModel
 /// Refuses a value that cannot be a variable, before any task is replaced for it.
 enum SecretVariableCheck {
     static func check(_ spec: ServiceSpec, secret find: (ObjectID) -> Secret?) throws(SwarmError) {
-        for variable in spec.options.containerSecretEnv {
-            guard let data = variable.secret(in: spec.taskTemplate.containerSpec).flatMap(find)?.spec.data else {
-                continue
-            }
+        let variables: [SecretVariable] = spec.options.containerSecretEnv
+        guard !variables.isEmpty else { return }
+        let secrets: [String: ObjectID] = SecretVariable.secrets(in: spec.taskTemplate.containerSpec)
+        for variable in variables {
+            guard let data = secrets[variable.path].flatMap(find)?.spec.data else { continue }
             do { _ = try variable.entry(for: Base64.decode(data, allowing: .anyAlphabet) ?? []) } catch {
                 throw SwarmError(error.code, "service \(spec.name): \(error.message)")
             }

@@ -42,7 +42,7 @@ struct OneOffCheck {
 
     /// Names what keeps a command of the service from writing to some of this storage.
     func writer(of parent: Service, beside storage: [WritableStorage]) -> String? {
-        let guarded: [WritableStorage] = Self.guarded(parent.spec).filter { Self.overlaps($0, storage) }
+        let guarded: [WritableStorage] = Self.overlapping(Self.guarded(parent.spec), storage)
         guard !guarded.isEmpty else { return nil }
         let isRunning: Bool = store.tasks(ofService: parent.id).contains { !$0.status.state.isTerminal }
         if isRunning || parent.spec.keepsStartingTasks { return "service \(parent.spec.name)" }
@@ -56,7 +56,7 @@ struct OneOffCheck {
             guard run.spec.labels?[ServiceSpec.runOfLabel] == name else { return false }
             let tasks: [SwarmTask] = store.tasks(ofService: run.id)
             return (tasks.isEmpty || tasks.contains { !$0.status.state.isTerminal })
-                && storage.contains { Self.overlaps($0, run.spec.writableStorage) }
+                && !Self.overlapping(storage, run.spec.writableStorage).isEmpty
         }?.spec.name
     }
 
@@ -65,7 +65,10 @@ struct OneOffCheck {
     }
 
     /// By the path in the container too, because the service's source may be a template.
-    private static func overlaps(_ own: WritableStorage, _ others: [WritableStorage]) -> Bool {
-        others.contains { $0.target == own.target || $0.overlaps(own, ofSameService: false) }
+    private static func overlapping(_ own: [WritableStorage], _ others: [WritableStorage]) -> [WritableStorage] {
+        let (targets, index): (Set<String>, StorageIndex<WritableStorage>) = (
+            Set(others.map(\.target)), StorageIndex(others)
+        )
+        return own.filter { targets.contains($0.target) || index.overlaps($0) }
     }
 }

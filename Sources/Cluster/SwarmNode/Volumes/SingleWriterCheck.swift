@@ -9,10 +9,17 @@ struct SingleWriterCheck {
     /// Of a per-slot name, only so many slots are compared.
     private static let maximumSlots: UInt64 = 1000
 
+    struct Version: Hashable {
+        let id: ObjectID
+        let isStored: Bool
+    }
+
     let store: ObjectStore
     let principal: Principal
     /// False for a return to the version that runs.
     let refuses: Bool
+    /// By the version of a service. One that is compared with many others is read once.
+    let written: Memo<Version, (mounts: [VolumeMount], index: MountIndex)> = Memo()
 
     /// Returns warnings.
     func check(_ service: Service) throws(SwarmError) -> [String] {
@@ -45,10 +52,10 @@ struct SingleWriterCheck {
         // A sidecar runs exactly when its partner does, whatever that is scaled to now.
         let isOwnSidecar: Bool = other.spec.isSidecar(of: owner.spec)
         let slots: Int = Int(min(max(isOwnSidecar ? 1 : store.replicas(of: other.spec), 1), Self.maximumSlots))
-        let owned: [VolumeMount] = VolumeMount.written(by: owner)
-        for mount in VolumeMount.written(by: other) {
+        let owned: MountIndex = mounts(of: owner).index
+        for mount in mounts(of: other).mounts {
             for name in (1...(mount.isPerSlot ? slots : 1)).map(mount.name(inSlot:)) {
-                guard let own = owned.first(where: { $0.matches(name) }),
+                guard let own = owned.users(of: name).first?.mount,
                     isOwnSidecar || owner.spec.reservesVolume(ofSlot: own.slot(of: name))
                 else { continue }
                 let isLocal: Bool = own.isLocal && mount.isLocal && store.volumes[name]?.isShared != true
@@ -56,6 +63,13 @@ struct SingleWriterCheck {
             }
         }
         return nil
+    }
+
+    private func mounts(of service: Service) -> (mounts: [VolumeMount], index: MountIndex) {
+        written.value(for: Version(id: service.id, isStored: store.services[service.id]?.spec == service.spec)) {
+            let mounts: [VolumeMount] = VolumeMount.written(by: service)
+            return (mounts, MountIndex(mounts, of: service.id))
+        }
     }
 
     /// A renamed service starts only once the old one is gone. Without the option, the old one could not restart.

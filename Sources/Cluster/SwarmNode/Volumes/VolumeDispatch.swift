@@ -122,10 +122,10 @@ package struct VolumeDispatch {
 
     /// Of a node's volumes, those that a service names, in any slot, or that an operation works on.
     package func named(among names: [String], on node: Node) -> [String] {
-        var mounts: [VolumeMount] = []
-        store.services.forEach { mounts += VolumeMount.all(of: $0, on: node) }
+        var mounts: MountIndex = MountIndex()
+        store.services.forEach { mounts.replace(mountsOf: $0.id, with: VolumeMount.all(of: $0, on: node)) }
         return names.filter { name in
-            store.volumes.activeOperation(on: name) != nil || mounts.contains { $0.matches(name) }
+            store.volumes.activeOperation(on: name) != nil || !mounts.users(of: name).isEmpty
         }
     }
 

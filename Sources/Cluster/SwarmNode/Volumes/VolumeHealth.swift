@@ -8,12 +8,15 @@ package import SwarmModel
 package struct VolumeHealth {
     package let volume: TrackedVolume
     package let isLost: Bool
-    private let store: ObjectStore
-    private let followers: [VolumeIndex.User]
+    private let facts: VolumeFacts
+    private var store: ObjectStore { facts.store }
+    private var followers: [VolumeIndex.User] { facts.backups.followers(ofVolume: volume.name) }
 
-    package init(of volume: TrackedVolume, in store: ObjectStore) {
-        (self.volume, self.store, isLost) = (volume, store, store.isLost(volume))
-        followers = store.followers(ofVolume: volume.name)
+    package init(of volume: TrackedVolume, in store: ObjectStore) { self.init(of: volume, VolumeFacts(store)) }
+
+    /// For one of several volumes.
+    package init(of volume: TrackedVolume, _ facts: VolumeFacts) {
+        (self.volume, self.facts, isLost) = (volume, facts, facts.store.isLost(volume))
     }
 
     /// The services that follow the record, by name.
@@ -23,9 +26,9 @@ package struct VolumeHealth {
 
     /// Their tasks that mount the volume, are wanted and have not ended, in the order of their IDs.
     package var tasks: [SwarmTask] {
-        Set(followers.map(\.service)).sorted().flatMap { store.tasks(ofService: $0) }.filter { task in
-            task.desiredState <= .complete && !task.status.state.isTerminal
-                && followers.contains { $0.service == task.serviceID && $0.slot ?? task.slot == task.slot }
+        var seen: Set<ObjectID> = []
+        return followers.flatMap { facts.tasks(of: $0.service, slot: $0.slot) }.filter { task in
+            task.desiredState <= .complete && !task.status.state.isTerminal && seen.insert(task.id).inserted
         }
     }
 
@@ -44,9 +47,9 @@ package struct VolumeHealth {
         return mustMove ? failure : nil
     }
 
-    private var shared: TrackedVolume { BackupCoverage(store).withSharedResults(volume) }
+    private var shared: TrackedVolume { facts.backups.withSharedResults(volume) }
 
-    package var failedBackup: BackupResult? { BackupCoverage(store).failedBackup(of: volume) }
+    package var failedBackup: BackupResult? { facts.backups.failedBackup(of: volume) }
 
     /// The first scheduled time after the last verification that passed, or else since the volume is tracked. Nil
     /// unless `backup.verify` covers the volume.
@@ -57,7 +60,7 @@ package struct VolumeHealth {
         return followers.compactMap { user -> Timestamp? in
             guard let service = store.services[user.service], let text = service.spec.options.backupVerify,
                 service.spec.options.effectiveBackupMode != .command
-                    || BackupCoverage(store).firstVolume(of: service, slot: user.slot ?? 1) == volume.name
+                    || facts.backups.firstVolume(of: service, slot: user.slot ?? 1) == volume.name
             else { return nil }
             return (try? Schedule(text))?.next(after: shared.lastVerification?.time ?? resource.createdAt)
         }.min()
@@ -72,7 +75,7 @@ package struct VolumeHealth {
             return nil
         }
         let last: BackupResult? = shared.lastGoodBackup
-        let schedules: [Schedule] = BackupCoverage(store).schedules(saving: volume.name)
+        let schedules: [Schedule] = facts.backups.schedules(saving: volume.name)
             .compactMap(\.spec.options.backupSchedule).compactMap { try? Schedule($0) }
         let next: Timestamp? = schedules.compactMap { $0.next(after: last?.startedAt ?? resource.createdAt) }.min()
         return next.map { $0 + (last.map { $0.endedAt - $0.startedAt } ?? .zero) }

@@ -24,6 +24,7 @@ final class ExplainContext {
     var nodesWithoutRefusals: [String] = []
     var blockedPaths: [BlockedPath] = []
     private(set) lazy var nodes = NodeSurvey(of: store, at: now)
+    private(set) lazy var volumeFacts = VolumeFacts(store)
     lazy var judge = ServiceJudge(store, at: now)
     private var policies: [ObjectID: (affinities: [Requirement], slotNodes: [Int: ObjectID])] = [:]
 

@@ -9,8 +9,8 @@ struct VolumeText {
     let store: ObjectStore
     let now: Timestamp
 
-    init(_ volume: TrackedVolume, in store: ObjectStore, at now: Timestamp) {
-        (health, self.store, self.now) = (VolumeHealth(of: volume, in: store), store, now)
+    init(_ volume: TrackedVolume, _ facts: VolumeFacts, at now: Timestamp) {
+        (health, store, self.now) = (VolumeHealth(of: volume, facts), facts.store, now)
     }
 
     var volume: TrackedVolume { health.volume }

@@ -4,8 +4,19 @@ import SwarmModel
 
 /// What a rehearsed change does to the data of the services.
 struct DataEffects {
-    let swarm: RehearsedSwarm
-    let principal: Principal
+    private let swarm: RehearsedSwarm
+    private let principal: Principal
+    private let facts: (before: VolumeFacts, after: VolumeFacts)
+    private let risks: DataRisks
+    /// The names of the services that the change removes.
+    private let removed: [String]
+
+    init(swarm: RehearsedSwarm, principal: Principal) {
+        (self.swarm, self.principal) = (swarm, principal)
+        facts = (VolumeFacts(swarm.trace.before), VolumeFacts(swarm.store))
+        risks = DataRisks(in: swarm.trace.before, for: principal)
+        removed = swarm.trace.written.filter { swarm.store.services.named($0) == nil }
+    }
 
     private var before: ObjectStore { swarm.trace.before }
     private var after: ObjectStore { swarm.store }
@@ -42,14 +53,16 @@ struct DataEffects {
 
     private func losses(of name: String) -> [RehearsalReport.Finding] {
         guard let new = after.services.named(name) else { return [] }
-        var texts: [String] = DataRisks(in: before, for: principal).losses(of: new, in: after)
-        let mounted: [MountVerdict] = MountJudge(new, in: after).verdicts()
+        var texts: [String] = risks.losses(of: new, facts.after)
+        let mounted: [String: [MountVerdict]] = Dictionary(
+            grouping: MountJudge(new, facts.after).verdicts(), by: \.path)
         for old in before.services.named(name).map({ [$0] }) ?? predecessors(of: new) {
             let nodes: Set<ObjectID> = Set(before.servingTasks(of: old.spec.name).compactMap(\.nodeID))
-            for verdict in MountJudge(old, in: before).verdicts()
+            let mayLeave: Bool = mayRun(new, outside: nodes)
+            for verdict in MountJudge(old, facts.before).verdicts()
             where verdict.holdsData && verdict.fate != .lostWithTask {
                 guard !nodes.isEmpty || before.volumes[verdict.source]?.hasData == true else { continue }
-                let same: MountVerdict? = mounted.first { $0.path == verdict.path }
+                let same: MountVerdict? = mounted[verdict.path]?.first
                 // `DataRisks` has compared the paths that one service has before and after.
                 guard same == nil || old.spec.name != name else { continue }
                 if same?.source != verdict.source {
@@ -57,7 +70,7 @@ struct DataEffects {
                         "service \(name): the new tasks do not have \(verdict.subject) at \(verdict.path). "
                             + "Its data is kept"
                     )
-                } else if verdict.fate == .eachNode, mayRun(new, outside: nodes) {
+                } else if verdict.fate == .eachNode, mayLeave {
                     let names: [String] = nodes.compactMap { before.nodes[$0]?.displayName }.sorted()
                     texts.append(
                         "service \(name) can start on another node, without the data that \(verdict.subject) has on "
@@ -74,9 +87,10 @@ struct DataEffects {
             ImageReference(service.spec.taskTemplate.containerSpec?.image ?? "")?.repository
         }
         func targets(_ service: Service) -> Set<String> { Set(service.spec.writableStorage.map(\.target)) }
-        let removed: [String] = swarm.trace.written.filter { after.services.named($0) == nil }
+        let own: Set<String> = targets(new)
+        guard !own.isEmpty else { return [] }
         return Set(removed + new.spec.awaitedServices).sorted().compactMap(before.services.named).filter {
-            $0.stack == new.stack && image($0) == image(new) && !targets($0).isDisjoint(with: targets(new))
+            $0.stack == new.stack && image($0) == image(new) && !targets($0).isDisjoint(with: own)
         }
     }
 
@@ -104,9 +118,9 @@ struct DataEffects {
     }
 
     private func lostBackup(of volume: TrackedVolume) -> RehearsalReport.Finding? {
-        let savers: [Service] = BackupCoverage(before).schedules(saving: volume.name)
+        let savers: [Service] = facts.before.backups.schedules(saving: volume.name)
         guard savers.contains(where: { swarm.trace.written.contains($0.spec.name) }),
-            !after.volumes.users(of: volume.name).isEmpty, BackupCoverage(after).schedules(saving: volume.name).isEmpty
+            !after.volumes.users(of: volume.name).isEmpty, facts.after.backups.schedules(saving: volume.name).isEmpty
         else { return nil }
         return RehearsalReport.Finding(
             .harm, .backup, services: services(using: volume), "volume \(volume.name) loses its scheduled backup")

@@ -73,7 +73,7 @@ struct RehearsalTrace {
 
     mutating func noteRest(_ store: ObjectStore, at time: Timestamp) {
         rests.append(time)
-        writers.lastRest = store
+        writers.noteRest(store)
         store.forEachPendingTask { task in
             if task.isWanted, let service = task.serviceID { unplaced[service] = (store, time) }
         }

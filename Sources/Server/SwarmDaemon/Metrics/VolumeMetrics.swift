@@ -8,8 +8,9 @@ import Telemetry
 enum VolumeMetrics {
     static func add(_ store: ObjectStore, to page: inout MetricsPage) {
         page.gauge("swarmd_tracked_volumes", "Volumes whose node the swarm records.", store.volumes.count)
+        let facts: VolumeFacts = VolumeFacts(store)
         for volume in store.volumes.all where !volume.isExternal {
-            let health: VolumeHealth = VolumeHealth(of: volume, in: store)
+            let health: VolumeHealth = VolumeHealth(of: volume, facts)
             let labels: LabelSet = LabelSet([("volume", volume.name)] + (volume.stack.map { [("stack", $0)] } ?? []))
                 .owned(by: volume.stack)
             page.gauge(
@@ -38,7 +39,7 @@ enum VolumeMetrics {
         for service in store.services.sorted where service.spec.options.backupSchedule != nil {
             page.gauge(
                 "swarmd_service_backup_idle", "1 if the service's backup schedule saves none of its data.",
-                MountJudge(service, in: store).verdicts().hasIdleSchedule ? 1 : 0,
+                MountJudge(service, facts).verdicts().hasIdleSchedule ? 1 : 0,
                 LabelSet([("service", service.spec.name)]).owned(by: service.spec.labels?[StackLabel.namespace]))
         }
     }

@@ -6,9 +6,7 @@ import SwarmModel
 enum StorageHandover {
     /// The names of the `pruned` services that write where one of the `deployed` services will write.
     static func predecessors(among pruned: [ServiceSpec], of deployed: [ServiceSpec]) -> [String] {
-        let wanted: Set<WritableStorage> = Set(deployed.flatMap(\.writableStorage))
-        return pruned.filter { spec in
-            spec.writableStorage.contains { held in wanted.contains { held.overlaps($0, ofSameService: false) } }
-        }.map(\.name)
+        let wanted: StorageIndex<WritableStorage> = StorageIndex(deployed.flatMap(\.writableStorage))
+        return pruned.filter { $0.writableStorage.contains { wanted.overlaps($0) } }.map(\.name)
     }
 }
