@@ -20,7 +20,8 @@ final class Search {
         _ tally: ServiceTally
     ) {
         (self.filters, self.ranking) = (filters, ranking)
-        if !labels.isEmpty { divide(ledger, by: labels, tally.counts) }
+        // The search recurses once for each, and a stored service may exceed the limit.
+        if !labels.isEmpty { divide(ledger, by: Array(labels.prefix(SwarmLimit.preferences.maximum)), tally.counts) }
         var ranks = [[Rank]](repeating: [], count: groups.count)
         var ungrouped: [Rank] = []
         if labels.isEmpty { ungrouped.reserveCapacity(ledger.nodes.count) }

@@ -33,8 +33,9 @@ struct RouteCheck {
         }
         for key in labels.malformedKeys { refuse(key, "Traefik cannot read", "correct its key") }
         for key in labels.globalKeys { refuse(key, "applies to all routes", "remove it") }
+        let nesting: Set<String> = Self.nestingChains(in: labels)
         for setting in labels.settings {
-            if let (problem, remedy) = problem(of: setting, among: labels) { refuse(setting.key, problem, remedy) }
+            if let (problem, remedy) = problem(of: setting, nesting: nesting) { refuse(setting.key, problem, remedy) }
         }
         if labels.hosts.count > before?.hosts.count ?? 0,
             owners.hosts(of: stack).union(labels.hosts).count > Self.maximumHosts
@@ -44,7 +45,7 @@ struct RouteCheck {
         return found
     }
 
-    private func problem(of setting: RouteLabels.Setting, among labels: RouteLabels) -> (String, String)? {
+    private func problem(of setting: RouteLabels.Setting, nesting: Set<String>) -> (String, String)? {
         let (field, value): (String, String) = (setting.field, setting.value)
         let type: Substring = field.prefix { $0 != "." }
         let isKnown: Bool =
@@ -68,7 +69,7 @@ struct RouteCheck {
             return ("names an internal entry point", "remove it")
         case "forwardauth.address" where !isOwnService(url: value):
             return ("calls a server outside the stack", "write http://\(stack ?? "")_SERVICE:PORT/PATH")
-        case "chain.middlewares" where Self.mayNest(setting, in: labels):
+        case "chain.middlewares" where nesting.contains(setting.key):
             return ("may nest chains", "have at most 32, of this service's other middlewares")
         // Traefik pastes these into the server's URL.
         case "loadbalancer.server.port" where UInt16(value) == nil: return ("is not a port", "give a number")
@@ -83,12 +84,16 @@ struct RouteCheck {
         }
     }
 
-    /// Chains of chains can grow exponentially.
-    private static func mayNest(_ chain: RouteLabels.Setting, in labels: RouteLabels) -> Bool {
-        let chains: [RouteLabels.Setting] = labels.settings.filter { $0.field == chain.field }
-        guard chains.count <= 32, !chains.contains(where: { $0.references.contains(chain.object) }) else { return true }
+    /// The keys of the chains that may nest. Chains of chains can grow exponentially.
+    private static func nestingChains(in labels: RouteLabels) -> Set<String> {
+        let chains: [RouteLabels.Setting] = labels.settings.filter { $0.field == "chain.middlewares" }
+        let named: Set<RouteLabels.Object> = Set(chains.flatMap(\.references))
         let plain: Set<RouteLabels.Object> = labels.objects.subtracting(chains.map(\.object))
-        return !chain.references.allSatisfy { $0.name.contains("@") || plain.contains($0) }
+        let nesting: [RouteLabels.Setting] = chains.filter { chain in
+            chains.count > 32 || named.contains(chain.object)
+                || !chain.references.allSatisfy { $0.name.contains("@") || plain.contains($0) }
+        }
+        return Set(nesting.map(\.key))
     }
 
     private func isOwnService(url: String) -> Bool {

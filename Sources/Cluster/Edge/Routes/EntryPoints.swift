@@ -52,9 +52,7 @@ struct EntryPoints: Sendable, Equatable {
 
     func asksForPlainHTTP(_ router: RouteLabels.Object, in labels: RouteLabels) -> Bool {
         router.transport == "http" && of(router, in: labels).contains("http")
-            && !labels.settings.contains {
-                $0.object == router && $0.field.hasPrefix("tls") && $0.value.lowercased() != "false"
-            }
+            && !labels.settings(of: router).contains { $0.field.hasPrefix("tls") && $0.value.lowercased() != "false" }
     }
 
     func usesOldSyntax(_ router: RouteLabels.Object, in labels: RouteLabels) -> Bool {
@@ -76,12 +74,13 @@ struct EntryPoints: Sendable, Equatable {
         for setting in labels.settings where setting.field == "entrypoints" && !setting.listedValues.isEmpty {
             result[setting.key] = of(setting.object, in: labels).joined(separator: ",")
         }
+        let isProxied: Bool = trustsProxy && !hasTLSOptions(labels)
         for rule in labels.settings where rule.isRule && rule.object.transport == "http" {
             let router: RouteLabels.Object = rule.object
             func copy(_ suffix: String, band: Int, rule text: String) {
                 var twin: RouteLabels.Object = router
                 twin.name = RouteNames.reservedPrefix + router.name + suffix
-                for setting in labels.settings where setting.object == router && !setting.field.hasPrefix("tls") {
+                for setting in labels.settings(of: router) where !setting.field.hasPrefix("tls") {
                     result[twin.key(setting.field)] = setting.value
                 }
                 // Traefik's default priority is the length of the rule.
@@ -91,7 +90,7 @@ struct EntryPoints: Sendable, Equatable {
                 (result[twin.key("entrypoints")], result[twin.key("rule")]) = ("http", text)
             }
             if servesPlainHTTP, asksForPlainHTTP(router, in: labels) { copy("-plain", band: 1, rule: rule.value) }
-            guard trustsProxy, of(router, in: labels).contains("https"), !hasTLSOptions(labels) else { continue }
+            guard isProxied, of(router, in: labels).contains("https") else { continue }
             let matcher: String = usesOldSyntax(router, in: labels) ? "Headers" : "Header"
             copy("-proxied", band: 2, rule: "(\(rule.value)) && \(matcher)\(Self.forwardedTLS)")
         }

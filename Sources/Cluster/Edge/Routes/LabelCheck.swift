@@ -8,6 +8,9 @@ struct LabelCheck {
         "service", "tls",
     ]
 
+    /// Far more than a review reports. References times their routers could be millions.
+    private static let maximumProblems: Int = 100
+
     let labels: RouteLabels
     let entryPoints: EntryPoints
 
@@ -19,7 +22,7 @@ struct LabelCheck {
         found += labels.settings.compactMap(problem(of:))
         let own: Set<RouteLabels.Object> = labels.objects
         for setting in labels.settings {
-            for object in setting.references where !own.contains(object) {
+            for object in setting.references where !own.contains(object) && found.count < Self.maximumProblems {
                 let isFromFile: Bool = object.name.hasSuffix("@file")
                 guard object.name.contains("@") ? isFromFile && !entryPoints.hasFile : !isDefined(object) else {
                     continue
@@ -33,7 +36,12 @@ struct LabelCheck {
                 found += extents(of: setting.object).map { RouteProblem($0, text, remedy) }
             }
         }
-        found += labels.objects(.router).flatMap(problems(ofRouter:))
+        let routers: [RouteLabels.Object] = labels.objects(.router)
+        let isServed: Bool = routers.contains { entryPoints.of($0, in: labels) != ["http"] }
+        let services: [String: [RouteLabels.Object]] = Dictionary(grouping: labels.objects(.service), by: \.transport)
+        for router in routers {
+            found += problems(ofRouter: router, isServed: isServed, services: services[router.transport]?.count ?? 0)
+        }
         if !labels.settings.contains(where: {
             ["loadbalancer.server.port", "loadbalancer.server.url"].contains($0.field)
         }) {
@@ -83,7 +91,8 @@ struct LabelCheck {
         }
     }
 
-    private func problems(ofRouter router: RouteLabels.Object) -> [RouteProblem] {
+    /// `isServed` says whether any router has another entry point than that of plain HTTP.
+    private func problems(ofRouter router: RouteLabels.Object, isServed: Bool, services: Int) -> [RouteProblem] {
         var found: [RouteProblem] = []
         func add(_ text: String, _ remedy: String, isFatal: Bool = true) {
             found.append(
@@ -117,7 +126,6 @@ struct LabelCheck {
         }
         if entryPoints.asksForPlainHTTP(router, in: labels) {
             if !entryPoints.servesPlainHTTP {
-                let isServed: Bool = labels.objects(.router).contains { entryPoints.of($0, in: labels) != ["http"] }
                 add(
                     "asks for plain HTTP, which this edge redirects to HTTPS",
                     "to serve it, run `swarmctl edge enable --plain-http`", isFatal: !isServed)
@@ -125,9 +133,7 @@ struct LabelCheck {
         } else if router.transport == "http", points == ["http"] {
             add("has TLS, but only the entry point of port 80", "use https (websecure)")
         }
-        if labels.setting("service", of: router) == nil,
-            labels.objects(.service).count(where: { $0.transport == router.transport }) > 1
-        {
+        if labels.setting("service", of: router) == nil, services > 1 {
             add("could lead to several services", "add the label \(router.key("service"))")
         }
         return found

@@ -47,6 +47,6 @@ struct RouteNames {
     }
 
     private static func fields(of object: RouteLabels.Object, in labels: RouteLabels) -> Set<[String]> {
-        Set(labels.settings.filter { $0.object == object }.map { [$0.field, $0.value] })
+        Set(labels.settings(of: object).map { [$0.field, $0.value] })
     }
 }

@@ -23,7 +23,7 @@ package struct RouterStatus: Sendable {
         for router in labels.settings.filter(\.isRule).map(\.object) where Self.transports.contains(router.transport) {
             if router.name.hasPrefix(RouteNames.reservedPrefix) { continue }
             // Traefik copies a router for each of several entry points.
-            let prefixes: [String] = labels.settings.filter { $0.object == router && $0.field == "entrypoints" }
+            let prefixes: [String] = labels.settings(of: router).filter { $0.field == "entrypoints" }
                 .flatMap(\.listedValues).map { $0 + "-" }
             let found: [String?] = (["", "https-"] + prefixes).compactMap { prefix -> String?? in
                 routers[[router.transport, "\(prefix)\(names[router] ?? router.name)@swarm".lowercased()]]

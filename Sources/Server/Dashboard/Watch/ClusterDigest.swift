@@ -135,8 +135,9 @@ struct ClusterDigest: Sendable {
     private mutating func updateVolumes(_ store: ObjectStore, _ changes: inout Changes) {
         var former: [String: Entry] = volumes
         volumes = [:]
+        let facts: VolumeFacts = VolumeFacts(store)
         for volume in store.volumes.all where !volume.isExternal {
-            let health = VolumeHealth(of: volume, in: store)
+            let health = VolumeHealth(of: volume, facts)
             let users: [Service] = health.services
             let own: [Service] = users.filter { $0.stack == volume.stack }
             let entry = Entry(
