@@ -229,8 +229,8 @@ extension ObjectStore {
         let names: [String] = volumes.mounts(of: job.id).compactMap { mount in
             let name: String = mount.name(inSlot: 0)
             let slot: Int = volumes.users(of: name, in: parent.id).first?.slot ?? 1
-            let isTracked: Bool = tracked.value(for: slot) { Set(trackedVolumes(of: parent, slot: slot)) }.contains(name)
-            return isTracked && (mount.isWritable || volumes[name] != nil) ? name : nil
+            let own: Set<String> = tracked.value(for: slot) { Set(trackedVolumes(of: parent, slot: slot)) }
+            return own.contains(name) && (mount.isWritable || volumes[name] != nil) ? name : nil
         }
         return Set(names).sorted()
     }

@@ -17,6 +17,10 @@ struct AddressTrace {
     /// Both by the service's name.
     private var former: [String: Set<Address>] = [:]
     private var present: [String: Set<Address>] = [:]
+    /// The services that have each of the present addresses.
+    private var holders: [Address: Set<String>] = [:]
+    /// By the name of a service that served before: the addresses that it has given up.
+    private var givenUp: [String: Set<Address>] = [:]
     /// Those that led to a serving task before, and for a moment did not.
     private var interrupted: Set<Address> = []
 
@@ -24,15 +28,20 @@ struct AddressTrace {
 
     mutating func noteWrite(of name: String, in store: ObjectStore) {
         if former[name] == nil { former[name] = Self.addresses(of: name, in: before) }
-        present[name] = Self.addresses(of: name, in: store)
+        let own: Set<Address> = Self.addresses(of: name, in: store)
+        for address in present.updateValue(own, forKey: name) ?? [] { holders[address]?.remove(name) }
+        for address in own { holders[address, default: []].insert(name) }
+        let lost: Set<Address> = former[name, default: []].subtracting(own)
+        givenUp[name] = !lost.isEmpty && before.serves(name) ? lost : nil
     }
 
     mutating func noteServing(in store: ObjectStore) {
-        for (name, held) in former {
-            for address in held.subtracting(present[name] ?? []).subtracting(interrupted) where before.serves(name) {
-                let isServed: Bool = present.contains { $0.value.contains(address) && store.serves($0.key) }
-                if !isServed { interrupted.insert(address) }
+        let serving: Memo<String, Bool> = Memo()
+        for address in givenUp.values.joined() where !interrupted.contains(address) {
+            let isServed: Bool = holders[address, default: []].contains { name in
+                serving.value(for: name) { store.serves(name) }
             }
+            if !isServed { interrupted.insert(address) }
         }
     }
 
@@ -40,13 +49,12 @@ struct AddressTrace {
         // A route can need a middleware that a later write has brought.
         let last: [String: Set<Address>] = Dictionary(
             uniqueKeysWithValues: former.keys.map { ($0, Self.addresses(of: $0, in: after)) })
-        let all: Set<Address> = Set(former.values.joined()).union(last.values.joined())
-        return all.sorted { $0.text < $1.text }.compactMap { address in
-            let old: [String] = former.filter { $0.value.contains(address) }.keys.sorted()
-            let new: [String] = last.filter { $0.value.contains(address) }.keys.sorted()
-            let (givers, takers): ([String], [String]) = (
-                old.filter { !new.contains($0) }, new.filter { !old.contains($0) }
-            )
+        let (was, will): ([Address: Set<String>], [Address: Set<String>]) = (Self.holders(former), Self.holders(last))
+        let open: Set<String?> = Set(will.keys.map(\.text))
+        let served: Set<String> = Set(former.keys.filter(before.serves))
+        return Set(was.keys).union(will.keys).sorted { $0.text < $1.text }.compactMap { address in
+            let (old, new): (Set<String>, Set<String>) = (was[address] ?? [], will[address] ?? [])
+            let (givers, takers): ([String], [String]) = (old.subtracting(new).sorted(), new.subtracting(old).sorted())
             func finding(_ severity: RehearsalReport.Severity, _ text: String) -> RehearsalReport.Finding {
                 RehearsalReport.Finding(severity, address.kind, services: givers + takers, "\(address.text) \(text)")
             }
@@ -54,17 +62,22 @@ struct AddressTrace {
             switch (givers.isEmpty, takers.isEmpty) {
             case (true, true): return nil
             case (true, false): return finding(.note, "opens for service \(to)")
-            case (false, true) where last.values.joined().contains(where: { $0.text == address.onAllAddresses }):
-                return nil
+            case (false, true) where open.contains(address.onAllAddresses): return nil
             case (false, true) where !new.isEmpty: return finding(.note, "no longer leads to service \(from)")
             case (false, true):
-                return finding(old.contains(where: before.serves) ? .harm : .note, "of service \(from) closes")
+                return finding(old.isDisjoint(with: served) ? .note : .harm, "of service \(from) closes")
             case (false, false):
                 let text: String = "passes from service \(from) to \(to)"
                 guard interrupted.contains(address) else { return finding(.note, text) }
                 return finding(.harm, text + ", and does not answer in between")
             }
         }
+    }
+
+    private static func holders(_ addresses: [String: Set<Address>]) -> [Address: Set<String>] {
+        var found: [Address: Set<String>] = [:]
+        for (name, own) in addresses { for address in own { found[address, default: []].insert(name) } }
+        return found
     }
 
     /// A route that cannot work is none.
