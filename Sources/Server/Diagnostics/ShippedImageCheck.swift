@@ -20,7 +20,7 @@ package struct ShippedImageCheck: Sendable {
         let name: String = service.spec.name
         if EdgeService.isEdge(service.spec) {
             (subject, command) = ("the edge", "swarmctl edge update")
-        } else if service.spec.labels?[ShippedImage.tunnelLabel] != nil {
+        } else if service.spec.labels?[TunnelLabel.key] != nil {
             (subject, command) = ("tunnel \(name)", "swarmctl tunnel update \(name)")
         } else {
             return nil

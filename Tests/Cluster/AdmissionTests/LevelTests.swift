@@ -179,8 +179,8 @@ import Testing
             others.sorted() == [
                 "api.role", "api.scrape-port", "api.stacks", "container.cdi-devices", "container.devices",
                 "container.identity", "container.privileged", "container.runtime", "container.secret-env",
-                "container.shm-size", "external.addresses", "identity.audience", "run.of", "sidecar.of",
-                "sidecar.order",
+                "container.shm-size", "external.addresses", "identity.audience", "identity.short-name", "run.of",
+                "sidecar.of", "sidecar.order",
             ])
     }
 }

@@ -16,7 +16,7 @@ import Testing
     private func finding(
         _ image: String, name: String = "edge", built: Int64? = 1, changed: Int64 = 1, version: String? = nil
     ) -> Finding? {
-        var spec: ServiceSpec = ServiceSpec(name: name, labels: name == "vm" ? [ShippedImage.tunnelLabel: ""] : nil)
+        var spec: ServiceSpec = ServiceSpec(name: name, labels: name == "vm" ? [TunnelLabel.key: ""] : nil)
         spec.taskTemplate.containerSpec = ContainerSpec(image: image)
         spec.taskTemplate.containerSpec?.env = [EdgeService.passwordVariable + "=x"]
         let labels: [String: String]? = version.map { ["org.opencontainers.image.version": $0] }

@@ -3,8 +3,6 @@ package import SwarmModel
 /// What the client, which updates the images of the edge and the tunnels, and `doctor` agree on.
 package enum ShippedImage {
     package static let edge: String = "traefik:v3.8"
-    /// Marks a tunnel's service and secret.
-    package static let tunnelLabel: String = "swarmd.tunnel"
 
     /// A minor version of Traefik, from a tag such as `v3.7` or `3.7.2`.
     private struct Series {

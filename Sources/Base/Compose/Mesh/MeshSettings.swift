@@ -84,8 +84,6 @@ struct MeshServer {
 }
 
 extension ServiceSpec {
-    static let meshProxyLabel: String = "swarmd.mesh.proxy"
-
     /// Whether `mesh` has generated this service.
     var isMeshProxy: Bool { labels?[Self.meshProxyLabel] != nil && isSidecar }
 }

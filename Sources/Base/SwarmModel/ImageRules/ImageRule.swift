@@ -32,10 +32,11 @@ package struct ImageRule: Sendable, Hashable, Codable {
             owner != nil || source == .id || foreign.contains(reference)
         else { return }
         let name = source == .id ? "NAME" : ImageReference(reference)?.familiarName ?? reference
+        let grant: String? = PolicyRemedy.sharing("image", name, with: stack)?.advice
         throw SwarmError(
             .permissionDenied,
-            "cannot use image \(reference): it was not built for stack \(stack). Build it for this stack, or ask an "
-                + "admin for `swarmctl policy set --share image:\(name) \(stack)` and deploy it by that name again")
+            "cannot use image \(reference): it was not built for stack \(stack). Build it for this stack"
+                + (grant.map { ", or \($0) and deploy it by that name again" } ?? ""))
     }
 
     enum CodingKeys: String, CodingKey { case stack = "Stack", granted = "Granted", foreign = "Foreign" }

@@ -1,6 +1,6 @@
 package import SwarmCore
 
-/// The network rules of a service that are not in its spec. The leader keeps them current, also in the live tasks.
+/// The rules of a service that are not in its spec. The leader keeps them current, also in the live tasks.
 package struct ImposedRules: Sendable, Hashable, Codable {
     /// The kind of the resources that they come from.
     package static let policyKind: String = "stack-policy"
@@ -11,6 +11,12 @@ package struct ImposedRules: Sendable, Hashable, Codable {
     package var allowTo: String?
     /// True if `ingress` gives no egress to a task whose own networks are all internal. Earlier services rely on that.
     package var closesIngress: Bool?
+    /// True if its `failover` checks every caller's egress lists. Earlier services rely on an unchecked one.
+    package var checksCallers: Bool?
+    /// True if its egress lists apply also to a `failover` without ``checksCallers``.
+    package var limitsFailover: Bool?
+    /// True if its certificates lack the name without the stack's prefix, which could be another service's.
+    package var omitsShortName: Bool?
 
     package init() {}
 
@@ -18,6 +24,9 @@ package struct ImposedRules: Sendable, Hashable, Codable {
         case allowFrom = "AllowFrom"
         case allowTo = "AllowTo"
         case closesIngress = "ClosesIngress"
+        case checksCallers = "ChecksCallers"
+        case limitsFailover = "LimitsFailover"
+        case omitsShortName = "OmitsShortName"
     }
 }
 

@@ -412,6 +412,10 @@ package struct ServiceOptionTable: Sendable {
         since: .mesh, scope: .version, replacesTasks: true,
         help: "Also mount a signed token for this audience, as /run/identity/token")
 
+    package let identityShortName = ServiceOption(
+        "identity.short-name", .bool, default: true, since: .safeguards, scope: .policy,
+        help: "Put the service's name into its certificates also without the stack's prefix")
+
     package let sidecarOf = ServiceOption<String?>(
         "sidecar.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil,
         since: .mesh, scope: .version, help: "Run one task in the network namespace of each task of this service")

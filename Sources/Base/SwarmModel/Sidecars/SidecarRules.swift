@@ -59,6 +59,9 @@ package enum SidecarRules {
 }
 
 extension ServiceSpec {
+    /// Marks the sidecars that a stack file's `mesh` has generated.
+    package static let meshProxyLabel: String = "swarmd.mesh.proxy"
+
     package var isSidecar: Bool { labels?[SidecarRules.label] != nil }
 
     /// The full names that `sidecar.of` can mean, in lower case. The first that exists in the stack counts.

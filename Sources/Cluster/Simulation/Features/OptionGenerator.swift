@@ -108,6 +108,7 @@ package struct OptionGenerator: Sendable {
         "container.shm-size": .init("128m"),
         "container.identity": .init("true"),
         "identity.audience": .init("vault", needs: ["container.identity"]),
+        "identity.short-name": .init("false", needs: ["container.identity"]),
         "sidecar.of": .init("OTHER"),
         "sidecar.order": .init("first", "after"),
         "peer.share": .init("west:20%"),
@@ -125,7 +126,8 @@ package struct OptionGenerator: Sendable {
     /// The first part of a key. Each option for placement or volumes is a feature of its own.
     static func feature(of key: String) -> String {
         let related: [String: String] = [
-            "identity.audience": "container", "peer.share": "failover", "volume.wait-for": "volume.single-writer",
+            "identity.audience": "container", "identity.short-name": "container", "peer.share": "failover",
+            "volume.wait-for": "volume.single-writer",
         ]
         if let feature = related[key] { return feature }
         return ["placement.", "volume."].contains(where: key.hasPrefix) ? key : String(key.prefix { $0 != "." })

@@ -5,8 +5,7 @@ package import SwarmModel
 
 /// A checked request for a tunnel, from which its service and the machine's file follow.
 package struct TunnelPlan: Sendable {
-    /// Marks a tunnel's service and secret. Its value is the subnet between the two ends.
-    static let label: String = ShippedImage.tunnelLabel
+    static let label: String = TunnelLabel.key
     /// Flags of `service create` that `tunnel add` passes on.
     static let serviceFlags: [String] = ["allow-from", "constraint"]
     /// Reserved by RFC 2544, and so rare on the networks that a laptop visits.
