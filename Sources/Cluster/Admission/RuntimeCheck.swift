@@ -64,8 +64,8 @@ package struct RuntimeCheck {
         return [
             Violation(
                 .runtime, "chooses the runtime \(quoted(name)) instead of its node's default",
-                "remove \(Self.label), or ask an admin for "
-                    + "`swarmctl policy set --share runtime:\(name) \(stack ?? "--default")`")
+                PolicyRemedy.sharing(SharedKind.runtime.rawValue, name, with: stack)
+                    .advice(after: "remove \(Self.label)"))
         ]
     }
 }

@@ -60,9 +60,7 @@ package final class OwnershipRule {
     }
 
     func remedy(_ kind: SharedKind, _ name: String) -> String {
-        let pattern = name.firstRange(of: "{{").map { name[..<$0.lowerBound] + "*" } ?? name
-        let entry = quoted("\(kind.rawValue):\(pattern)")
-        return "ask an admin for `swarmctl policy set --share \(entry) \(stack ?? "--default")`"
+        PolicyRemedy.sharing(kind.rawValue, name, with: stack)?.advice ?? "use another name"
     }
 
     private func problem(_ noun: String, _ name: String) -> String {

@@ -29,10 +29,10 @@ struct VolumeRuleCheck {
     }
 
     private func refusal(_ reason: String) -> SwarmError {
-        SwarmError(
+        let grant: String? = PolicyRemedy.sharing("volume", name, with: rule.stack)?.advice
+        return SwarmError(
             .permissionDenied,
             "cannot mount volume \(name): on this node it \(reason), which the admission policy does not allow. "
-                + "Use another name, or ask an admin for `swarmctl policy set --share volume:\(name) "
-                + "\(rule.stack ?? "--default")` and then run `service update --force`")
+                + "Use another name" + (grant.map { ", or \($0) and then run `service update --force`" } ?? ""))
     }
 }

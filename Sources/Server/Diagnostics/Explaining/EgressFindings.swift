@@ -33,12 +33,13 @@ struct EgressFindings {
         if !refused.isEmpty {
             let message: String = "connections to \(Wording.count(refused.count, "outside destination")) were refused"
             finding = context.finding(.info, .network, "egress-refused", message)
-            let commands: [String?] = [
-                imposed?.allowTo == nil || rules.count > 1
-                    ? context.update(service.spec.name, "--allow-to RULES") : nil,
-                imposed?.allowTo.map { _ in "`swarmctl policy set --allow-to RULES STACK`" },
+            // The task chose those destinations, so no command names them. The leader's refusal of the update has the
+            // `policy set` for exactly the rules that the user has picked.
+            let command: String = context.update(service.spec.name, "--allow-to RULES")
+            finding.remedies = [
+                "If it needs them, run \(command) with all that it needs."
+                    + (imposed?.allowTo == nil ? "" : " A refusal names what its stack's policy must add.")
             ]
-            finding.remedies = ["If it needs them, run \(commands.compactMap(\.self).joined(separator: " and "))."]
         }
         finding.details = context.lines(refused) {
             ([$0.destination] + $0.ports).joined(separator: " ")
