@@ -108,6 +108,17 @@ import Testing
         }
     }
 
+    @Test(arguments: ["ready", "down"]) func `only a task's own node can say that it has ended`(state: String) {
+        var node: Node = Node(id: "n1")
+        node.status.state = state
+        let verdicts: [Bool] = [TaskState.starting, .running, .shutdown, .orphaned, nil].map { (last: TaskState?) in
+            var task: SwarmTask = SwarmTask(id: "t1")
+            (task.nodeID, task.status.state) = ("n1", last ?? .new)
+            return TunnelRemoval.mayServe(last == nil ? nil : task, on: node)
+        }
+        #expect(verdicts == [true, true, false, state == "down", state == "down"])
+    }
+
     @Test func `no answer is not the same as no handshake`() {
         let answers: [String?] = [nil, "error", "none", "12"]
         let texts: [String] = answers.map(TunnelVerbs.handshake)

@@ -38,24 +38,12 @@ package enum TunnelVerbs {
         let client: EngineClient = invocation.client
         try await requireAdmin(client)
         try await forEachArgument(invocation) { name in
-            let service: Service? = try await tunnels(client).first { $0.spec.name == name }
-            let key: Secret? = try await secret(of: name, client)
-            guard service != nil || key != nil else { throw CommandFailure("no such tunnel: \(name)") }
-            if let service {
-                // A service's tasks stop only some time after its removal.
-                for task in try await ServiceTasks(service.id).all(client) {
-                    guard await ask("close", task, client) != "closed" else { continue }
-                    invocation.console.complain(
-                        "Warning: \(task.hostname) did not confirm the cut. \(name) may keep its access through that "
-                            + "node until the node's daemon learns of the removal.")
-                }
-                try await client.removeService(service.id)
-            }
-            if let key { try await client.remove("secret", key.id) }
+            try await TunnelRemoval(name: name, client: client).run()
             return name
         }
     }.aliased("remove")
 
+    /// The leader decides. This spares others a build, and covers a leader of an earlier release.
     static func requireAdmin(_ client: EngineClient) async throws {
         let caller: JSONValue = try await client.json("/swarmd/whoami")
         let stacks: [JSONValue] = caller["Stacks"]?.elements ?? []
@@ -91,15 +79,15 @@ package enum TunnelVerbs {
         var texts: [String: String] = ["Name": service.spec.name, "Networks": names.joined(separator: ",")]
         texts["Port"] = port(of: service).map { "\($0)/udp" } ?? ""
         texts["Node"] = task?.hostname ?? ""
-        texts["LastHandshake"] = handshake(await ask("handshake", task, client))
+        texts["LastHandshake"] = handshake(await ask("handshake", in: task?.containerID, client))
         return texts.mapValues(JSONValue.string)
     }
 
     /// What the task's script prints for `verb`. Nil if the caller may not ask, or the node does not answer.
-    private static func ask(_ verb: String, _ task: RunningTask?, _ client: EngineClient) async -> String? {
-        guard let task else { return nil }
+    static func ask(_ verb: String, in container: String?, _ client: EngineClient) async -> String? {
+        guard let container else { return nil }
         return await Deadline.value(within: .seconds(5)) { () async -> String in
-            (try? await output(of: ["tunnel", verb], in: task.containerID, client)) ?? ""
+            (try? await output(of: ["tunnel", verb], in: container, client)) ?? ""
         }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
