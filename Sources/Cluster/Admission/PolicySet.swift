@@ -18,7 +18,12 @@ package struct PolicySet: Sendable {
     package func imposeRules(on service: inout Service) {
         guard store.featureLevelInUse >= .sharing else { return }
         let policy: EffectivePolicy = policy(of: stackName(in: service.spec.labels))
-        service.editImposedRules { ($0.allowFrom, $0.allowTo) = (policy.allowFrom, policy.allowTo) }
+        let hasList: Bool = policy.allowTo != nil || service.spec.labels?[EgressRule.label] != nil
+        service.editImposedRules { rules in
+            if rules.allowTo != policy.allowTo, store.featureLevel >= .safeguards { rules.limitsFailover = true }
+            if !hasList { rules.limitsFailover = nil }
+            (rules.allowFrom, rules.allowTo) = (policy.allowFrom, policy.allowTo)
+        }
     }
 
     /// Whether an admin has shared the object with one of the stacks.

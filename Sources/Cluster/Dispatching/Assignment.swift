@@ -47,6 +47,8 @@ package struct ServiceEndpoints: Sendable, Equatable, Codable, Identifiable {
     package var stack: String?
     /// The host names of its slots, which exist in the swarm or nowhere.
     package var slotHostnames: [String]?
+    /// See ``ImposedRules/checksCallers``.
+    package var checksCallers: Bool?
 
     package var options: ServiceOptions { ServiceOptions(labels: optionLabels) }
 

@@ -188,6 +188,7 @@ extension ServiceEndpoints {
         // Only its own tasks need that list, which can be long.
         optionLabels?[EgressRule.label] = nil
         slotHostnames = TaskTemplate.slotHostnames(of: service)
+        checksCallers = service.imposedRules?.checksCallers
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
         for task in store.tasks(ofService: service.id) {
             let node = task.nodeID.flatMap { store.nodes[$0] }

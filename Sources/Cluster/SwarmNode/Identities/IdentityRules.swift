@@ -9,6 +9,8 @@ package struct IdentityRules {
         /// Of the service whose name the task bears.
         package let serviceID: ObjectID
         package let serviceName: String
+        /// For the certificate, sorted.
+        package let dnsNames: [String]
         package let taskID: ObjectID
         package let audience: String?
     }
@@ -33,8 +35,12 @@ package struct IdentityRules {
         let identity: ServiceIdentity = ServiceIdentity(named.spec)
         if let problem = identity.problem { throw Self.refusal(problem) }
         if let twin = twin(of: named), twin.createdAt <= named.createdAt { throw Self.collision(named, twin) }
+        // A one-off command cannot give itself the short name of a service that has no identity.
+        let bearer: Service? = chain.first { !$0.spec.isOneOff && $0.spec.options.containerIdentity }
+        let short: [String] = bearer.map(ShortNameCheck(store).hasShortName) == true ? [identity.service] : []
         return Grant(
-            identity: identity, serviceID: named.id, serviceName: named.spec.name, taskID: id,
+            identity: identity, serviceID: named.id, serviceName: named.spec.name,
+            dnsNames: Set(short + [named.spec.name]).sorted(), taskID: id,
             audience: task.options.identityAudience)
     }
 

@@ -11,9 +11,9 @@ struct EgressCheck {
         PolicySet(store).imposeRules(on: &service)
         let (name, old): (String, Service?) = (service.spec.name, store.services[service.id])
         guard store.routesOnlyThroughIngress(service.spec) else {
-            guard store.hasOnlyInternalNetworks(service.spec), service.spec.options.allowTo?.isEmpty == false else {
-                return []
-            }
+            guard store.hasOnlyInternalNetworks(service.spec), service.spec.options.allowTo?.isEmpty == false,
+                FailoverCheck(store: store, principal: .daemon).targets(of: service).isEmpty
+            else { return [] }
             return ["service \(name) has only internal networks, so allow.to gives it no egress: add another network"]
         }
         let hadEgress: Bool = [old?.spec, old?.previousSpec].compactMap(\.self).contains(

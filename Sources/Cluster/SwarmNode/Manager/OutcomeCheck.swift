@@ -5,8 +5,8 @@ import SwarmModel
 
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
-    case admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
-    case egress, secretVariables, priority, oneOff, singleWriter, sidecars, identity
+    case tunnels, admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
+    case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -16,6 +16,7 @@ enum OutcomeCheck: CaseIterable {
         in store: ObjectStore, returning: ReturnToRunningTasks?
     ) throws(SwarmError) {
         switch self {
+        case .tunnels: try TunnelCheck(store: store, principal: principal).check(outcome.actions)
         case .admission: try RequestAdmission(store: store, principal: principal).admit(&outcome, returning: returning)
         case .limits:
             guard returning?.needsRoom != false else { return }
@@ -35,6 +36,7 @@ enum OutcomeCheck: CaseIterable {
         case .stickySlots: try SlotRetention(store: store).apply(to: &outcome)
         case .lostRestrictions: outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         case .egress: try outcome.review { EgressCheck(store: store).apply(to: &$0) }
+        case .failover: try outcome.review { FailoverCheck(store: store, principal: principal).apply(to: &$0) }
         case .secretVariables:
             try outcome.review { service throws(SwarmError) in
                 if returning == nil { try SecretVariableCheck.check(service.spec) { store.secrets[$0] } }
@@ -53,7 +55,7 @@ enum OutcomeCheck: CaseIterable {
         case .identity:
             try outcome.review { service throws(SwarmError) in
                 try IdentityRules(store).check(service)
-                return []
+                return ShortNameCheck(store).apply(to: &service)
             }
         case .sidecars:
             try outcome.review { service throws(SwarmError) in

@@ -83,7 +83,9 @@ package struct RequestHandler {
         case .rotateSecret(let id, let version, let spec):
             guard let secret = store.secrets[id] else { throw notFound("secret", id) }
             try requireVersion(version, secret.version)
-            return (try SecretRotation(of: secret, in: store).actions(setting: spec.data ?? "", as: principal), .done)
+            let actions = try SecretRotation(of: secret, in: store).actions(setting: spec.data ?? "", as: principal)
+            try TunnelCheck(store: store, principal: principal).check(actions)
+            return (actions, .done)
         }
     }
 

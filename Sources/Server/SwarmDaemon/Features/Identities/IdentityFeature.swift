@@ -1,6 +1,8 @@
 import EngineHTTP
 import Reports
+import Store
 import SwarmCore
+import SwarmModel
 import SwarmNode
 import Telemetry
 
@@ -22,8 +24,16 @@ struct IdentityFeature: DaemonFeature {
     func tick() { identities.refresh() }
     func sessionClosed() { identities.reset() }
 
-    /// It needs no manager, whose absence is the usual cause.
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
+        let store: ObjectStore = api.snapshot()
+        return renewalFindings
+            + store.services.sorted.compactMap(ShortNameCheck(store).notice).map {
+                Finding.note(.policy, $0.problem, remedy: $0.remedy)
+            }
+    }
+
+    /// They need no manager, whose absence is the usual cause.
+    private var renewalFindings: [Finding] {
         let failing: [TaskIdentities.Report] = identities.reports.values.filter { $0.error != nil }
         guard let first = failing.min(by: { ($0.lease?.expiresAt ?? .zero) < ($1.lease?.expiresAt ?? .zero) }) else {
             return []

@@ -28,7 +28,7 @@ struct IdentitySigner {
                 subject: try X509Name(commonName: grant.serviceName),
                 publicKey: try P256PublicKey(subjectPublicKeyInfo: publicKey), serial: X509Template.randomSerial(),
                 notBefore: now.seconds - Self.backdateSeconds, notAfter: now.seconds + Self.certificateSeconds,
-                usage: .peer, dnsNames: Set([grant.identity.service, grant.serviceName]).sorted())
+                usage: .peer, dnsNames: grant.dnsNames)
             template.uris = [uri]
             let certificate: X509Certificate = try template.signed(
                 by: P256PrivateKey(pkcs8: keys.current.rootSecret ?? []),

@@ -74,7 +74,11 @@ final class ClusterPeering: DaemonFeature {
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
         guard isInUse else { return [] }
         state.peeringPorts = [HostPort(context.configuration.peerPort, "tcp")]
-        return await PeerStatus.findings(api, listenError: listenError)
+        let store: ObjectStore = api.snapshot()
+        let unchecked: [Finding] = store.services.sorted
+            .compactMap(FailoverCheck(store: store, principal: .daemon).notice(about:))
+            .map { Finding.note(.policy, $0.problem, remedy: $0.remedy) }
+        return await PeerStatus.findings(api, listenError: listenError) + unchecked
     }
 
     @concurrent nonisolated func warnings(
@@ -139,7 +143,7 @@ final class ClusterPeering: DaemonFeature {
             guard let peer = keeper.directory[id: peerID] else { throw PeerCredentials.stranger }
             let labels: [String: String]? = machine.store.services.named(request.service)?.enforcedLabels
             try PeerAccess.check(request, from: node, of: peer, labels: labels)
-        case .outgoing(let peerID, let request, let serviceID):
+        case .outgoing(let peerID, let request, let sandbox, let serviceID):
             guard keeper.directory[id: peerID] != nil else {
                 throw SwarmError(.permissionDenied, "the peer was removed")
             }
@@ -147,6 +151,9 @@ final class ClusterPeering: DaemonFeature {
             let list: String? = service.optionLabels?[AllowRule.label]
             guard PeerAccess.allows(request, from: nil, list: list, stack: service.stack) else {
                 throw SwarmError(.permissionDenied, "the local service's allow.from does not list the caller")
+            }
+            guard importer.egress(of: sandbox).allowsFailover(of: service, port: request.port) else {
+                throw SwarmError(.permissionDenied, "the caller's allow.to lacks peers:\(request.port)")
             }
         case .handedBack: break
         case .delivery(let gateway):

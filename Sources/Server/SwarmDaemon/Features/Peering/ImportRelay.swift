@@ -134,6 +134,11 @@ final class ImportRelay {
         }
     }
 
+    func egress(of sandbox: String) -> PeerEgress {
+        PeerEgress(
+            limit: networking.sandboxes[sandbox]?.egressLimit, task: driver.machine?.agent.task(inContainer: sandbox))
+    }
+
     private func serve(_ client: RelayConnection, on network: String) async {
         guard let (address, port) = await client.originalDestination() else { return client.abort() }
         let source: IPv4Address? = IPv4Address(client.remoteAddress)
@@ -154,7 +159,7 @@ final class ImportRelay {
         var targets: [PeerDirectory.Target?] = []
         if let local {
             targets = order(
-                for: local, mayShare: sandbox.egressLimit?.allowsPeers(port: port) != false,
+                for: local, egress: egress(of: sandbox.id), port: port,
                 mayReturn: isLate || redirects[network]?.rules?.shares[address] != nil)
         } else if networking.networks[network]?.isInternal == false, let imported {
             targets = [imported]
@@ -166,7 +171,7 @@ final class ImportRelay {
             }
             let request: ConnectRequest = ConnectRequest(service: target.service, port: port, caller: caller)
             do throws(SwarmError) {
-                try await relay(client, request, to: target.peerID, failoverOf: local?.id)
+                try await relay(client, request, from: sandbox.id, to: target.peerID, failoverOf: local?.id)
                 return PeerSessions.count("out", nil)
             } catch {
                 PeerSessions.count("out", error)
@@ -183,7 +188,11 @@ final class ImportRelay {
     }
 
     /// Where to try a connection to a local service. Nil stands for its own tasks.
-    private func order(for service: ServiceEndpoints, mayShare: Bool, mayReturn: Bool) -> [PeerDirectory.Target?] {
+    private func order(
+        for service: ServiceEndpoints, egress: PeerEgress, port: UInt16, mayReturn: Bool
+    ) -> [PeerDirectory.Target?] {
+        let mayShare: Bool =
+            service.readyEndpoints.isEmpty ? egress.allowsPeers(port: port) : egress.allowsShare(port: port)
         var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
         let shared: [PeerDirectory.Target]? = plan(of: service)?.targets(using: &generator).filter { _ in mayShare }
         let twins: [PeerDirectory.Target] = keeper.directory.twins(
@@ -215,9 +224,10 @@ final class ImportRelay {
     }
 
     private func relay(
-        _ client: RelayConnection, _ request: ConnectRequest, to peerID: ObjectID, failoverOf service: ObjectID?
+        _ client: RelayConnection, _ request: ConnectRequest, from sandbox: String, to peerID: ObjectID,
+        failoverOf service: ObjectID?
     ) async throws(SwarmError) {
-        let grant: PeerSessions.Grant = .outgoing(peerID: peerID, request, failoverOf: service)
+        let grant: PeerSessions.Grant = .outgoing(peerID: peerID, request, sandbox: sandbox, failoverOf: service)
         try sessions.check(grant)
         let credentials: PeerCredentials = try keeper.credentials()
         guard let trust = credentials.peers[peerID], let gateways = keeper.directory[id: peerID]?.link.gateways else {

@@ -11,8 +11,8 @@ final class PeerSessions {
     static let maximumCount: Int = 8192
 
     enum Grant: Sendable, Hashable {
-        /// From a container of this node. `failoverOf` is the local service that it called, if any.
-        case outgoing(peerID: ObjectID, ConnectRequest, failoverOf: ObjectID?)
+        /// From the container `sandbox` of this node. `failoverOf` is the local service that it called, if any.
+        case outgoing(peerID: ObjectID, ConnectRequest, sandbox: String, failoverOf: ObjectID?)
         /// From a peer's node, through this gateway.
         case incoming(peerID: ObjectID, node: ObjectID, ConnectRequest)
         /// From a gateway of this swarm to a task of this node.
