@@ -202,6 +202,13 @@ west service update -d --peer-share east:1% --label-rm com.swarmd.failover --rep
 eventually 20 "a small share without local tasks" is_all far east-web
 west service update -d --label-rm com.swarmd.peer.share --failover east web >/dev/null
 eventually 20 "the twin's answer" answers far "$web" east-web
+hold far "$web"
+west service update -d --allow-to internet,peers:81 far >/dev/null
+was_reset 20 "the end of a connection that the caller's list no longer allows"
+is_reset far "$web" || fail "a failover took its caller past its egress list"
+west service update -d --allow-to peers:80 far >/dev/null
+eventually 20 "the twin's answer for a list with peers" answers far "$web" east-web
+west service update -d --label-rm com.swarmd.allow.to far >/dev/null
 east service scale -d web=0 >/dev/null
 eventually 20 "the refusal when both are empty" is_reset far "$web"
 west service scale -d web=1 >/dev/null

@@ -21,9 +21,12 @@ refused 'only an admin' as "$token" "${add[@]}" laptop
 refused 'no such tunnel' ctl tunnel rm db
 is "what the refusals left" "" "$(leftovers)"
 
+succeeds policy set --default --level baseline
 key=$(wg genkey) entry=$(($(leader) == 2 ? 3 : 2))
 "${add[@]}" --endpoint 198.18.0.1$entry --endpoint 198.18.0.1$((5 - entry)) --public-key "$(wg pubkey <<<"$key")" laptop |
   sed "s|YOUR-PRIVATE-KEY|$key|" >"$file"
+succeeds policy rm --default
+refused 'only an admin' as "$token" ctl service rm laptop
 handshake() { ctl tunnel ls --format '{{.LastHandshake}}'; }
 is "the handshake before the machine is up" "none with this task" "$(handshake)"
 ! finds /dev/udp "$file" || fail "the file opens a socket, which Ubuntu's profile denies"
