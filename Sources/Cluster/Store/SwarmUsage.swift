@@ -11,7 +11,7 @@ package struct ServiceUsage: Sendable {
     /// Replicas or job completions, up to the limit per service; nil for one task on each node.
     let tasks: Int?
     /// The size of the data that each task copies from the service and its networks.
-    let bytesPerTask: Int
+    package let bytesPerTask: Int
     let ports: Int
     let dynamicPorts: Int
 
@@ -50,8 +50,8 @@ package struct SwarmUsage: Sendable {
     package private(set) var dynamicPorts = 0
     /// The size of all secrets and configs.
     package private(set) var fileBytes = 0
-    /// The size of all custom resources.
-    package private(set) var resourceBytes = 0
+    private var fileBytesByStack: TreeDictionary<String, Int> = [:]
+    private var resourcesByKind: [String: (count: Int, bytes: Int)] = [:]
     private var fixedTasks = 0
     private var fixedBytes = 0
     private var tasksPerNode = 0
@@ -60,6 +60,9 @@ package struct SwarmUsage: Sendable {
 
     package func tasks(nodes: Int) -> Int { fixedTasks + tasksPerNode * nodes }
     package func taskBytes(nodes: Int) -> Int { fixedBytes + bytesPerNode * nodes }
+    package func bytesPerTask(of service: ObjectID) -> Int { services[service]?.bytesPerTask ?? 0 }
+    package func fileBytes(ofStack stack: String?) -> Int { fileBytesByStack[stack ?? ""] ?? 0 }
+    package func resources(ofKind kind: String) -> (count: Int, bytes: Int) { resourcesByKind[kind] ?? (0, 0) }
 
     /// How many slots of a replicated service or job the leader fills at most.
     ///
@@ -78,13 +81,32 @@ package struct SwarmUsage: Sendable {
 
     /// Accounts for a secret or config that is created, changed or removed.
     package mutating func replaceFile(_ old: StoreObject?, with new: StoreObject?) {
-        fileBytes += Self.size(ofFile: new) - Self.size(ofFile: old)
+        add(file: old, sign: -1)
+        add(file: new, sign: 1)
     }
 
     /// Accounts for a custom resource that is created, changed or removed.
     package mutating func replaceResource(_ old: StoreObject?, with new: StoreObject?) {
-        if case .resource(let resource) = old { resourceBytes -= resource.spec.size }
-        if case .resource(let resource) = new { resourceBytes += resource.spec.size }
+        if case .resource(let resource) = old { add(resource.spec, sign: -1) }
+        if case .resource(let resource) = new { add(resource.spec, sign: 1) }
+    }
+
+    private mutating func add(_ resource: CustomResourceSpec, sign: Int) {
+        let (count, bytes): (Int, Int) = resources(ofKind: resource.kind)
+        resourcesByKind[resource.kind] = (count + sign, bytes + sign * resource.size)
+    }
+
+    private mutating func add(file: StoreObject?, sign: Int) {
+        let stack: String
+        switch file {
+        case .secret(let secret): stack = secret.spec.labels?[StackLabel.namespace] ?? ""
+        case .config(let config): stack = config.spec.labels?[StackLabel.namespace] ?? ""
+        default: return
+        }
+        let change: Int = sign * Self.size(ofFile: file)
+        let total: Int = fileBytes(ofStack: stack) + change
+        fileBytes += change
+        fileBytesByStack[stack] = total == 0 ? nil : total
     }
 
     private mutating func add(_ usage: ServiceUsage, sign: Int) {

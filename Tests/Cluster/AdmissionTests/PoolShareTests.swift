@@ -82,6 +82,52 @@ import Testing
         #expect(swarm.refusals { $0.setOption(key, value) } == [.poolShare])
     }
 
+    @Test mutating func `tracked volumes are shared, and records count after their service has gone`() throws {
+        func database(_ replicas: UInt64, volume: String = "shop_data") -> ServiceSpec {
+            TestSwarm.spec("shop_db") { spec in
+                spec.mountVolume(volume + "{{.Task.Slot}}")
+                spec.mode.replicated?.replicas = replicas
+            }
+        }
+        #expect(swarm.refusals(database(2500)) == [] && swarm.refusals(database(2501)) == [.poolShare])
+        let record = TrackedVolume(name: "shop_data1", stack: "shop", copy: VolumeCopy(id: "c"), origin: nil)
+        let id: ObjectID = TrackedVolume.resourceID(of: record.name)
+        swarm.add(.resource(CustomResource(id: id, spec: try CustomResourceSpec(name: record.name, record))))
+        #expect(swarm.refusals(database(2500)) == [])
+        #expect(swarm.refusals(database(2500, volume: "shop_other")) == [.poolShare])
+        swarm.add(database(6000))
+        #expect(swarm.refusals(database(6000)) == [] && swarm.refusals(database(6001)) == [.poolShare])
+    }
+
+    @Test func `the room for the specifications of tasks is shared`() {
+        func refusals(_ replicas: UInt64) -> [AdmissionRule] {
+            swarm.refusals { spec in
+                spec.container.env = ["A=" + String(repeating: "a", count: 64 << 10)]
+                spec.mode.replicated?.replicas = replicas
+            }
+        }
+        #expect(refusals(1000) == [] && refusals(1024) == [.poolShare])
+    }
+
+    @Test mutating func `the room for secrets and configs is shared`() throws {
+        let data = String(repeating: "a", count: 1 << 20)
+        func config(_ name: String, in stack: String) -> StoreObject {
+            .config(Config(id: name, spec: ConfigSpec(name: name, labels: TestSwarm.labels(stack), data: data)))
+        }
+        func check(_ action: StoreAction, as principal: Principal = TestSwarm.shop) throws {
+            try FileShareCheck(store: swarm.store, principal: principal).check([action])
+        }
+        for number in 0..<500 { swarm.add(config("bank_\(number)", in: "bank")) }
+        for number in 0..<5 {
+            try check(.create(config("shop_\(number)", in: "shop")))
+            swarm.add(config("shop_\(number)", in: "shop"))
+        }
+        #expect(throws: SwarmError.self) { try check(.create(config("shop_5", in: "shop"))) }
+        try check(.create(config("shop_5", in: "shop")), as: TestSwarm.admin)
+        swarm.add(config("shop_5", in: "shop"))
+        try check(.update(config("shop_5", in: "shop")))
+    }
+
     @Test mutating func `the subnet pool is shared`() {
         var cluster = Cluster(id: "c1")
         cluster.defaultAddrPool = ["10.8.0.0/22"]

@@ -86,12 +86,24 @@ import Testing
 
     @Test mutating func `a resource comes back unchanged from the log and from a snapshot`() throws {
         let made = try create(CustomResourceSpec(name: "ci", labels: ["a": "b"], Token()))
-        let bytes = node.store.usage.resourceBytes
+        let usage = node.store.usage.resources(ofKind: Token.kind)
         node.restart()
         #expect(node.store.resources[made.id] == made)
         try restartFromSnapshot()
         #expect(node.store.resources(ofKind: Token.kind) == [made])
-        #expect(node.store.featureLevelInUse == .extensions && node.store.usage.resourceBytes == bytes)
+        #expect(node.store.featureLevelInUse == .extensions && node.store.usage.resources(ofKind: Token.kind) == usage)
+    }
+
+    @Test func `a full kind leaves room for the others`() throws {
+        let payload = try CustomResourceSpec(name: "ci", Token()).payload
+        func creation(_ kind: String, _ name: String) -> StoreAction {
+            .create(.resource(CustomResource(id: name, spec: .init(kind: kind, name: name, payload: payload))))
+        }
+        var store = ObjectStore()
+        let actions = (0..<SwarmLimit.resources.maximum).map { creation("note", "n\($0)") }
+        _ = store.apply(Transaction(actions: actions, time: .zero), at: 1)
+        #expect(throws: SwarmError.self) { try LimitCheck(store: store).check(creation("note", "further")) }
+        try LimitCheck(store: store).check(creation(Token.kind, "ci"))
     }
 
     @Test mutating func `a release that would drop resources cannot decode a snapshot with some`() throws {

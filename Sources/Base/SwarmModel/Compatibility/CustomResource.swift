@@ -47,7 +47,7 @@ package struct CustomResourceSpec: Sendable, Hashable, Codable {
         try SwarmLimit.resourcePayloadBytes.check(payload.bytes.count, was: nil, for: "\(kind) \(name)")
     }
 
-    /// The size that counts towards the limit per swarm.
+    /// The size that counts towards the limit for its kind.
     package var size: Int { payload.bytes.count + SwarmLimit.size(ofLabels: labels) }
 
     package static func uniqueName(kind: String, name: String) -> String { kind + "/" + name }

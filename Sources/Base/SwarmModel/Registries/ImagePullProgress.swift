@@ -5,10 +5,13 @@ package struct ImagePullProgress: Sendable, Equatable, Codable {
     package var totalBytes: Int64 = 0
     package var extractedLayers: Int = 0
     package var layers: Int = 0
+    /// Set while all of its remaining layers wait for other pulls.
+    package var isWaiting: Bool?
 
     package init() {}
 
     enum CodingKeys: String, CodingKey {
         case bytes = "Bytes", totalBytes = "TotalBytes", extractedLayers = "ExtractedLayers", layers = "Layers"
+        case isWaiting = "IsWaiting"
     }
 }

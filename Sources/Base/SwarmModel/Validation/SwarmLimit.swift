@@ -45,8 +45,9 @@ package struct SwarmLimit: Sendable {
     package static let fileBytes = Self(
         512 << 20, "bytes of secrets and configs per swarm", "Remove unused secrets and configs")
     package static let resourcePayloadBytes = Self(256 << 10, "bytes per resource", "Make it smaller")
-    package static let resources = Self(10_000, "custom resources per swarm", "Remove unused resources")
-    package static let resourceBytes = Self(64 << 20, "bytes of custom resources per swarm", "Remove unused resources")
+    /// For each kind, so that the records that stacks cause leave room for tokens and policies.
+    package static let resources = Self(10_000, "custom resources of one kind", "Remove unused ones")
+    package static let resourceBytes = Self(64 << 20, "bytes of custom resources of one kind", "Remove unused ones")
 
     /// A limit on the number, and not on the total size, so that an existing file can always be replaced.
     package static let persistedFiles = 64

@@ -12,11 +12,13 @@ struct PoolCheck {
 
     /// What one change frees does not count for another, because their requests may arrive in any order.
     func violations(of changes: [Change]) -> [Violation] {
-        func check(_ unit: String, _ capacity: Int, _ demand: (Service) -> Int) -> Violation? {
+        func check(
+            _ unit: String, _ capacity: Int, stored: ((Service) -> Int)? = nil, _ demand: (Service) -> Int
+        ) -> Violation? {
             let growth = growth(of: changes, demand)
             guard growth > 0 else { return nil }
             var share = PoolShare(of: unit, capacity: capacity)
-            store.services.forEach { share.count(demand($0), isOwn: isOwn($0.spec.labels)) }
+            store.services.forEach { share.count(stored?($0) ?? demand($0), isOwn: isOwn($0.spec.labels)) }
             return share.violation(adding: growth)
         }
         let found: [Violation?] = [
@@ -28,6 +30,11 @@ struct PoolCheck {
                 let count = Int(Int32(clamping: spec.isJob ? spec.totalCompletions : replicas(of: spec)))
                 return (spec.isGlobal ? store.nodes.count : count) * (1 + store.sidecars(of: service).count)
             },
+            check(
+                "bytes of task specifications", SwarmLimit.taskBytes.maximum,
+                stored: { store.usage.bytesPerTask(of: $0.id) * (1 + slots(of: $0.spec)) },
+                { ServiceUsage($0, in: store).bytesPerTask * (1 + slots(of: $0.spec)) }),
+            volumeViolation(of: changes),
             check("published ports", SwarmLimit.ports.maximum) { $0.spec.endpointSpec?.ports?.count ?? 0 },
             check("ports in the automatic range", SwarmLimit.dynamicPorts.maximum) { service in
                 (service.spec.endpointSpec?.ports ?? []).count {
@@ -56,6 +63,57 @@ struct PoolCheck {
         }
         let growth = networks.reduce(0) { $0 + pools.usage(of: Network(id: "", spec: $1)) }
         return [number.violation(adding: networks.count), addresses.violation(adding: growth)].compactMap(\.self)
+    }
+
+    /// `after` is the usage with the new or changed secrets and configs.
+    func violation(ofFiles after: SwarmUsage) -> Violation? {
+        let own: Int = store.usage.fileBytes(ofStack: stack)
+        var share = PoolShare(of: "bytes of secrets and configs", capacity: SwarmLimit.fileBytes.maximum)
+        share.count(own, isOwn: true)
+        share.count(store.usage.fileBytes - own, isOwn: false)
+        return share.violation(adding: after.fileBytes(ofStack: stack) - own)
+    }
+
+    /// Records outlive their services. The stack also counts with those that its tasks have yet to get.
+    private func volumeViolation(of changes: [Change]) -> Violation? {
+        var added: Set<String> = []
+        for (_, service) in changes { addUntracked(VolumeMount.all(of: service), of: service, to: &added) }
+        guard !added.isEmpty else { return nil }
+        var expected: Set<String> = []
+        store.services.forEach { service in
+            guard isOwn(service.spec.labels) else { return }
+            addUntracked(store.volumes.mounts(of: service.id), of: service, to: &expected)
+        }
+        // An incomplete set may lack what the stack deploys again. Then only a larger number is growth.
+        let isComplete: Bool = expected.count <= TrackedVolume.maximumCount
+        let growth: Int = isComplete ? added.subtracting(expected).count : growth(of: changes, trackableNames)
+        guard growth > 0 else { return nil }
+        var share = PoolShare(of: "tracked volumes", capacity: TrackedVolume.maximumCount)
+        share.count(expected.count, isOwn: true)
+        for volume in store.volumes.all { share.count(1, isOwn: volume.stack == stack) }
+        return share.violation(adding: growth)
+    }
+
+    private func trackableNames(of service: Service) -> Int {
+        VolumeMount.all(of: service).filter { $0.hasOneSlot && $0.isWritable }
+            .reduce(0) { $0 + ($1.isPerSlot ? slots(of: service.spec) : 1) }
+    }
+
+    /// Stops when there are more names than a swarm tracks.
+    private func addUntracked(_ mounts: [VolumeMount], of service: Service, to names: inout Set<String>) {
+        for mount in mounts where mount.hasOneSlot && mount.isWritable {
+            for slot in 0..<(mount.isPerSlot ? slots(of: service.spec) : 1) {
+                guard names.count <= TrackedVolume.maximumCount else { return }
+                let name: String = mount.name(inSlot: slot + 1)
+                if store.volumes[name] == nil { names.insert(name) }
+            }
+        }
+    }
+
+    private func slots(of own: ServiceSpec) -> Int {
+        let spec: ServiceSpec = store.partner(of: own)?.spec ?? own
+        let count: Int = Int(clamping: spec.isJob ? spec.totalCompletions : replicas(of: spec))
+        return spec.isGlobal ? store.nodes.count : min(count, SwarmLimit.replicas.maximum)
     }
 
     /// The stack counts with all that it may need without another request, and the others with what they hold.

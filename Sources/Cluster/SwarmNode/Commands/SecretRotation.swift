@@ -69,6 +69,7 @@ package struct SecretRotation {
             updated($0, hasNewValue: affected.contains($0.id))
         }
         try checkLimits(secrets, services)
+        try FileShareCheck(store: store, principal: principal).check(secrets.map { .update(.secret($0)) })
         let record: [StoreAction] = try store.recordingUse(of: Self.feature.level).map { [$0] } ?? []
         return record + secrets.map { .update(.secret($0)) } + services.map { .update(.service($0)) }
     }

@@ -37,10 +37,12 @@ struct LimitCheck {
             try SwarmLimit.attachmentBytes.check(SwarmLimit.size(of: attachment), was: nil, for: subject)
         case .resource(let resource):
             let (old, subject) = (store.object(.resource, resource.id), "\(resource.spec.kind) \(resource.spec.name)")
-            if old == nil { try SwarmLimit.resources.check(store.resources.count + 1, was: nil, for: subject) }
-            var after = store.usage
-            after.replaceResource(old, with: object)
-            try SwarmLimit.resourceBytes.check(after.resourceBytes, was: store.usage.resourceBytes, for: subject)
+            var usage = store.usage
+            let before = usage.resources(ofKind: resource.spec.kind)
+            usage.replaceResource(old, with: object)
+            let after = usage.resources(ofKind: resource.spec.kind)
+            try SwarmLimit.resources.check(after.count, was: before.count, for: subject)
+            try SwarmLimit.resourceBytes.check(after.bytes, was: before.bytes, for: subject)
         }
     }
 

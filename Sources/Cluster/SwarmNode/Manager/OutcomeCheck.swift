@@ -21,6 +21,7 @@ enum OutcomeCheck: CaseIterable {
         case .limits:
             guard returning?.needsRoom != false else { return }
             for action in outcome.actions { try LimitCheck(store: store).check(action) }
+            try FileShareCheck(store: store, principal: principal).check(outcome.actions)
         case .networkPolicy:
             try NetworkPolicyCheck(store: store).check(outcome.actions)
             outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
