@@ -228,6 +228,8 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var volumeOnLoss: VolumeLossPolicy?
     /// New with each `swarm restore`, which keeps the swarm's ID.
     package var restoreID: String?
+    /// The time of that restore; nil if an earlier release made it.
+    package var restoredAt: Timestamp?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -257,7 +259,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
             rootCertificates = "RootCertificates", rootRotation = "RootRotation", rootEpoch = "RootEpoch",
             lastForcedRotation = "LastForcedRotation", gossipKeys = "GossipKeys",
             gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss",
-            restoreID = "RestoreID"
+            restoreID = "RestoreID", restoredAt = "RestoredAt"
     }
 
     package var uniqueName: String? { spec.name }

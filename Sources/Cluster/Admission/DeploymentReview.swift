@@ -51,8 +51,13 @@ extension DeploymentReview {
             return (old: old, new: new, returning: isOwn ? returning : nil)
         }
         var verdicts = changes.map { change in
-            let verdict: Verdict = check.verdictWithoutUsage(on: change.new.spec, replacing: change.old?.spec)
-            return change.returning == nil ? verdict : verdict.asWarnings
+            var verdict: Verdict = check.verdictWithoutUsage(on: change.new.spec, replacing: change.old?.spec)
+            if change.returning != nil { verdict = verdict.asWarnings }
+            guard verdict.refusals.isEmpty else { return verdict }
+            verdict.refusals =
+                EntryCheck(store: store, principal: principal)
+                .verdict(on: change.new, replacing: change.old, isReturning: change.returning != nil).refusals
+            return verdict
         }
         // A partner multiplies the sidecars of the same deployment.
         var withSidecars = StoreDraft(store, maximumActions: .max)

@@ -96,12 +96,23 @@ struct IsolationCheck {
                 .ownership, "names volume \(quoted(source)) with a template that could produce any name",
                 "use only .Service.Name, .Service.ID, .Task.Slot, .Task.ID, .Task.Name, .Node.ID and .Node.Hostname")
         }
-        guard !rule.allows(.volume, name, heldBy: isOwnName(name) ? .own : .other) else { return nil }
+        let isOwn: Bool = isOwnName(name) && !hasOtherStacksData(name, for: spec)
+        guard !rule.allows(.volume, name, heldBy: isOwn ? .own : .other) else { return nil }
         var violation = rule.refusal(.volume, source)
         if let stack, !name.hasPrefix(stack + "_") {
             violation.remedy = "begin its name with \(stack)_, or " + violation.remedy
         }
         return violation
+    }
+
+    /// `a_b_data` may be the name of stack `a` or `a_b`, and the data outlives its stack. Its node would refuse the
+    /// task, but the service's backups and verifications need none. A stored service keeps what it mounts.
+    private func hasOtherStacksData(_ name: String, for spec: ServiceSpec) -> Bool {
+        guard let stack, let record = store.volumes[name.replacing(Self.wildcard, with: "1")], record.hasData,
+            let owner = record.stack, owner != stack, name.hasPrefix(owner + "_")
+        else { return false }
+        let stored: ObjectID? = store.services.named(spec.name)?.id
+        return !store.volumes.users(of: record.name).contains { $0.service == stored }
     }
 
     /// Replaces the placeholders whose values the client cannot choose. Any other template stays as it is.

@@ -1,3 +1,4 @@
+import Orchestration
 package import Reports
 package import Store
 package import SwarmCore
@@ -33,6 +34,9 @@ package struct VolumeChecks {
             volumes.compactMap(verification),
             volumes.flatMap { ShorterRetention.all(of: $0.volume, in: store) }.map {
                 .note(.disk, $0.text, remedy: "`swarmctl volume backups \($0.volume)` shows what would go")
+            },
+            volumes.flatMap { FasterSchedule.all(of: $0.volume, in: store) }.map {
+                .note(.disk, $0.text, remedy: "confirm it, or restore the former schedule")
             },
         ]
         return programFindings + settings(of: store, volumes) + (groups + mounts(in: store)).flatMap(shortened)

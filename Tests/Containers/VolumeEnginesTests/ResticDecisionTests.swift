@@ -64,6 +64,23 @@ import Testing
         }
     }
 
+    @Test func `only an operator reads another swarm's snapshots`() {
+        var cluster = Cluster(id: "a")
+        let all = [
+            snapshot("old", "03-01T01", "stack=shop"), snapshot("blog", "03-01T01", "stack=shop_blog"),
+            snapshot("later", "03-03T01", "stack=shop"), snapshot("clone", "03-03T01", host: "a-x", "stack=shop"),
+            snapshot("other", "03-01T01", host: "b", "stack=shop"),
+        ]
+        func ids(_ role: Role) -> [String] {
+            SnapshotAccess(Principal(.daemon, role: role, stacks: ["shop"]), in: cluster).readable(all).map(\.id)
+        }
+        #expect(ids(.deployer) == ["old", "later"] && ids(.operator) == ["old", "later", "clone", "other"])
+        cluster.restoreID = "x"
+        #expect(ids(.deployer) == ["old", "later", "clone"])
+        cluster.restoredAt = snapshot("", "03-02T01").time
+        #expect(ids(.deployer) == ["old", "clone"])
+    }
+
     @Test func `a stack comes back from the last moment that all its volumes have`() throws {
         var all = [
             snapshot("db1", "03-01T01", "volume=db"), snapshot("db2", "03-02T01", "volume=db", "operation=x"),

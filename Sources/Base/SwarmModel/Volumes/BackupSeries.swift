@@ -31,9 +31,12 @@ package struct SeriesState: Sendable, Equatable, Codable {
     package var confirmed: BackupRetention?
     /// The retention of the last backup; nil kept all.
     package private(set) var applied: BackupRetention?
-    private var hasBackups: Bool = false
+    package private(set) var hasBackups: Bool = false
+    package var pace: BackupPace?
 
-    package init(_ series: BackupSeries) { self.series = series }
+    package init(_ series: BackupSeries, hasBackups: Bool = false) {
+        (self.series, self.hasBackups) = (series, hasBackups)
+    }
 
     /// Whether this retention could remove a snapshot that the last one has kept.
     package func isShortened(by asked: BackupRetention?) -> Bool { hasBackups && longer(asked) != asked }
@@ -50,7 +53,11 @@ package struct SeriesState: Sendable, Equatable, Codable {
 
 extension TrackedVolume {
     package subscript(key: BackupSeries) -> SeriesState {
-        get { series?.first { $0.series == key } ?? SeriesState(key) }
+        get {
+            // A full list may have dropped the series, and then its snapshots stay until an operator has agreed.
+            series?.first { $0.series == key }
+                ?? SeriesState(key, hasBackups: series?.count ?? 0 >= Self.maximumListLength)
+        }
         set {
             guard newValue != self[key] else { return }
             series = Array(((series ?? []).filter { $0.series != key } + [newValue]).suffix(Self.maximumListLength))

@@ -57,6 +57,8 @@ package struct VolumeBackupSettings: Sendable, Equatable, Codable {
     package var service: ObjectID?
     /// Nil if an earlier release began the backup, which then removes nothing.
     package var series: BackupSeries?
+    /// By volume, for those whose series has extra backups.
+    package var extras: [String: ExtraBackups]?
     /// The service has a `primary.*` probe, so the dump stands for all its members.
     package var isOfMember: Bool?
     /// False if restic reads the volumes themselves.

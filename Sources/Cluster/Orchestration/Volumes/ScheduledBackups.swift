@@ -121,7 +121,7 @@ extension Workspace {
             return false
         }
         let new: NewVolumeOperation = newScheduledOperation()
-        do { draft.begin(try new.backup(volume, in: group, settings)) } catch {
+        do { BackupPacing.begin(try new.backup(volume, in: group, settings), in: &draft) } catch {
             var result = BackupResult(startedAt: now, endedAt: now, target: settings.target, mode: settings.mode)
             (result.error, result.errorWithoutOutput) = (error.message, error.message)
             for var record in settings.mode == .command ? [volume] : group.volumes {

@@ -41,7 +41,7 @@ package struct RestoredSwarm: Sendable {
         // Nodes ignore certificates and roots with a lower root epoch than they have seen.
         cluster.rootEpoch = max((cluster.rootEpoch ?? 0) + Self.epochMargin, milliseconds)
 
-        cluster.restoreID = String(manager.id.prefix(8))
+        (cluster.restoreID, cluster.restoredAt) = (String(manager.id.prefix(8)), now)
         var actions: [StoreAction] = [.update(.cluster(cluster)), .create(.node(manager))]
         for var node in backup.nodes.sorted {
             (node.spec.role, node.managerStatus) = ("worker", nil)

@@ -1,4 +1,5 @@
 import Jobs
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel
@@ -21,7 +22,10 @@ struct VolumeSpecCheck {
                 outcome.warn(failoverWarnings(service.spec).filter { !known.contains($0) })
                 // Without mounts, only a replaced task can lose data.
                 let hasMounts: Bool = service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
-                guard hasMounts || old != nil && old?.taskTemplate != service.spec.taskTemplate else { continue }
+                let isSaved: Bool = service.spec.options.backupTarget ?? old?.options.backupTarget != nil
+                guard hasMounts || isSaved || old != nil && old?.taskTemplate != service.spec.taskTemplate else {
+                    continue
+                }
                 var changed = StoreDraft(store, maximumActions: .max)
                 changed.put(.service(service))
                 outcome.warn(DataRisks(in: store, for: principal).warnings(about: service, in: changed.store))
@@ -30,11 +34,32 @@ struct VolumeSpecCheck {
                     if change.series.retention(in: old) != change.keep { change.confirm(in: &records) }
                 }
                 if let old { shortenWaits(of: service, from: old, in: &records) }
+                notePace(of: service, was: old, in: &records, &outcome)
                 outcome.actions += records.actions
                 outcome.warn(retentions(of: service, in: records.store).map(\.text))
+            case .remove(.service, let id):
+                var records = StoreDraft(store, maximumActions: .max)
+                BackupPacing.noteChange(from: store.services[id]?.spec, to: nil, isByOperator: false, in: &records)
+                outcome.actions += records.actions
             default: break
             }
         }
+    }
+
+    /// An operator hears what its own faster schedule does, and anyone else that it waits for one.
+    private func notePace(
+        of service: Service, was old: ServiceSpec?, in records: inout StoreDraft,
+        _ outcome: inout RequestHandler.Outcome
+    ) {
+        func faster(in store: ObjectStore) -> [FasterSchedule] {
+            FasterSchedule.all(of: service.spec, in: store).filter {
+                principal.covers(stack: store.volumes[$0.volume]?.stack)
+            }
+        }
+        let asked: [FasterSchedule] = faster(in: records.store)
+        BackupPacing.noteChange(from: old, to: service.spec, isByOperator: principal.role >= .operator, in: &records)
+        let waiting: [FasterSchedule] = faster(in: records.store)
+        outcome.warn(waiting.isEmpty ? asked.map(\.effect) : waiting.map(\.text))
     }
 
     /// Only an update that sets `reschedule.after`, and leaves the version alone, asks to end a present wait sooner.

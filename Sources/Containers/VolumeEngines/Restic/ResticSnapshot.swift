@@ -48,6 +48,8 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         guard let service = value("schedule") ?? value("request"), let target = value("target") else { return nil }
         return BackupSeries(service: service, isScheduled: value("schedule") != nil, target: target)
     }
+    /// Set on an extra backup. See `BackupPace.mark`.
+    var extraMark: String? { value("extra") }
     var pins: String? { value("pins") }
     /// Set on an empty snapshot that stands for the removal of an incomplete one, which a lock has prevented.
     var rejects: String? { value("rejects") }
@@ -70,6 +72,10 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
 
     package static func tags(of series: BackupSeries) -> [String] {
         [tag(series.isScheduled ? "schedule" : "request", series.service), tag("target", series.target)]
+    }
+
+    package static func tags(among extras: ExtraBackups?) -> [String] {
+        extras.flatMap { $0.includesThis ? [tag("extra", $0.mark)] : nil } ?? []
     }
 
     package static func tags(volume: String, operation: ObjectID) -> [String] {

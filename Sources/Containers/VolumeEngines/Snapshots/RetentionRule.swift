@@ -10,15 +10,20 @@ package struct RetentionRule: Sendable {
     private let host: String
     /// Nil keeps none.
     private let keep: BackupRetention?
+    /// Extra backups with this mark take the place of no other snapshot.
+    private var extraMark: String?
 
     package init(subject: [String], series: [String], host: String, keep: BackupRetention) {
         (self.subject, self.series, self.host, self.keep) = (subject, series, host, keep)
     }
 
-    package init(volume: String, _ series: BackupSeries, host: String, keep: BackupRetention) {
+    package init(
+        volume: String, _ series: BackupSeries, host: String, keep: BackupRetention, extras: ExtraBackups? = nil
+    ) {
         self.init(
             subject: ResticSnapshot.tags(volume: volume), series: ResticSnapshot.tags(of: series), host: host,
             keep: keep)
+        extraMark = extras?.mark
     }
 
     /// Removes the first passes of backups without staging.
@@ -40,13 +45,15 @@ package struct RetentionRule: Sendable {
         kept.formUnion(counted.filter { $0.operation.map(named.compactMap(\.operation).contains) == true }.map(\.id))
         // After an empty start or a restore, the last snapshot of the former data may be all that is left of it. And a
         // dump does not stand in for a copy of the files.
-        var kinds: Set<String> = []
-        for snapshot in counted where kinds.insert("\(snapshot.isDump) \(snapshot.history ?? "")").inserted {
-            kept.insert(snapshot.id)
-        }
-        for (period, count) in keep.counts {
-            var periods: Set<Int64> = []
-            kept.formUnion(counted.filter { periods.insert($0.number(of: period)).inserted }.prefix(count).map(\.id))
+        for list in [counted] + (extraMark.map { mark in [counted.filter { $0.extraMark != mark }] } ?? []) {
+            var kinds: Set<String> = []
+            for snapshot in list where kinds.insert("\(snapshot.isDump) \(snapshot.history ?? "")").inserted {
+                kept.insert(snapshot.id)
+            }
+            for (period, count) in keep.counts {
+                var periods: Set<Int64> = []
+                kept.formUnion(list.filter { periods.insert($0.number(of: period)).inserted }.prefix(count).map(\.id))
+            }
         }
         // A marker goes only after the snapshot that it rejects, because a removal can be interrupted.
         let ids: Set<String> = Set(all.map(\.id))

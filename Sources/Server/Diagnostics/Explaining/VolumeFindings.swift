@@ -1,3 +1,4 @@
+import Orchestration
 import Reports
 import Store
 import SwarmModel
@@ -28,11 +29,13 @@ struct VolumeFindings {
         all.details = context.lines(verdicts) { "\($0.subject): \($0.text)" }
         let shorter: [ShorterRetention] = ShorterRetention.all(of: service.spec, in: context.store)
             .filter { context.audience.seesStack(context.store.volumes[$0.volume]?.stack) }
+        let faster: [FasterSchedule] = FasterSchedule.all(of: service.spec, in: context.store)
+            .filter { context.audience.seesStack(context.store.volumes[$0.volume]?.stack) }
         var risks: ExplainFinding =
             verdicts.hasIdleSchedule
             ? context.finding(.problem, .volumes, "backup-idle", "backup.schedule saves nothing")
             : context.finding(.info, .volumes, "data-at-risk", "some of its data is at risk")
-        risks.details = context.lines(verdicts.flatMap(\.warnings) + shorter.map(\.text)) { $0 }
+        risks.details = context.lines(verdicts.flatMap(\.warnings) + shorter.map(\.text) + faster.map(\.text)) { $0 }
         return risks.details.isEmpty ? [all] : [risks, all]
     }
 

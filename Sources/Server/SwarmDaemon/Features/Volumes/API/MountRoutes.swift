@@ -107,6 +107,7 @@ struct MountRoutes: Sendable {
         }
         let shorter: [ShorterRetention] = services.flatMap { ShorterRetention.all(of: $0.spec, in: draft.store) }
         warnings += report.mounts.flatMap(\.warnings) + (await preview.lines(for: shorter, api))
+        warnings += services.flatMap { FasterSchedule.all(of: $0.spec, in: draft.store) }.map(\.effect)
         var seen: Set<String> = []
         report.warnings = warnings.filter { seen.insert($0).inserted }
         return report

@@ -38,6 +38,13 @@ struct VolumeActions: Sendable {
                 "the backup pauses \(primary.displayName), which is the primary, and that can cause a failover. "
                     + "--mode stop hands the role over first, and --command interrupts nothing")
         }
+        let begun: VolumeOperation? = try? await api.read().volumes.operation(id: response.operationID ?? "")
+        let isThinned: Bool = begun?.volumes.contains { $0.keep != nil } == true
+        if isThinned, begun?.backup?.extras?[name]?.includesThis == true {
+            response.warnings.append(
+                "this is an extra backup: backup.keep counts one of a deployer's backups in 24 hours, so the earlier "
+                    + "snapshots that it has counted stay. An operator can remove them with `swarmctl volume forget`")
+        }
         return response
     }
 

@@ -3,6 +3,7 @@ import EngineHTTP
 import Store
 import SwarmCore
 import SwarmModel
+import VolumeEngines
 
 /// The volumes, copies and operations that one caller may see. For a caller with a stack limit, all others are absent.
 struct VolumeScope: Sendable {
@@ -15,6 +16,8 @@ struct VolumeScope: Sendable {
 
     /// Whether errors may quote what a command or a container has printed.
     var seesOutput: Bool { principal.has(.logs) }
+
+    var snapshots: SnapshotAccess { SnapshotAccess(principal, in: store.cluster) }
 
     /// The nodes that may answer.
     var liveNodes: [ObjectID] { store.nodes.sorted.map(\.id).filter { !store.isNodeDown($0) } }

@@ -1,5 +1,6 @@
 import APITypes
 import DockerAPI
+import Orchestration
 import Store
 import SwarmCore
 import SwarmModel
@@ -55,8 +56,11 @@ struct SnapshotActions: Sendable {
         let changes: [ShorterRetention] = ShorterRetention.all(of: record, in: store)
         var response = VolumeResponse()
         response.warnings = await RetentionPreview(scope: volume.scope).lines(for: changes, volume.api)
-        if changes.isEmpty { response.warnings = ["volume \(volume.name) has no shorter retention to confirm"] }
-        if !isDryRun, !changes.isEmpty { _ = try await volume.submit(.confirmRetention(volume: volume.name)) }
+        let faster: [FasterSchedule] = FasterSchedule.all(of: record, in: store)
+        response.warnings += faster.map(\.effect)
+        let isNeeded: Bool = !changes.isEmpty || !faster.isEmpty
+        if !isNeeded { response.warnings = ["volume \(volume.name) has no shorter retention to confirm"] }
+        if !isDryRun, isNeeded { _ = try await volume.submit(.confirmRetention(volume: volume.name)) }
         return response
     }
 

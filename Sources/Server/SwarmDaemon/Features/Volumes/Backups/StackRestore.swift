@@ -27,7 +27,8 @@ struct StackRestore: Sendable {
             saved += found
         }
         let choice = SnapshotChoice(
-            saved.sorted { $0.time < $1.time }, of: "stack \(stack) at backup target \(names.joined(separator: ", "))")
+            saved.sorted { $0.time < $1.time },
+            of: "stack \(stack) at backup target \(names.joined(separator: ", "))" + scope.snapshots.limitation)
         let (own, warnings) = try choice.snapshots(ofSwarm: body.swarm, in: scope.store.cluster)
         let unused: Set<String> = Set(own.compactMap(\.volume)).filter {
             !services.isEmpty && scope.store.followers(ofVolume: $0).isEmpty
