@@ -4,14 +4,13 @@ struct Evaluator {
     private let root: TemplateValue
     private var variables: [(name: String, value: TemplateValue)]
     private var output = ""
-    private var outputBytes = 0
-    private var steps = 0
+    private(set) var budget: TemplateBudget
 
     /// How a list of statements ended.
     private enum Flow { case onward, leaveLoop, nextRound }
 
-    init(template: Template, root: TemplateValue) {
-        (self.template, self.root) = (template, root)
+    init(template: Template, root: TemplateValue, budget: TemplateBudget) {
+        (self.template, self.root, self.budget) = (template, root, budget)
         variables = [("$", root)]
     }
 
@@ -55,23 +54,25 @@ struct Evaluator {
         let scope = variables.count
         defer { variables.removeSubrange(scope...) }
         let value = try evaluate(branch.pipeline, dot: dot)
-        let rounds: [(TemplateValue, TemplateValue)]
+        let rounds: (count: Int, at: (Int) -> (TemplateValue, TemplateValue))
         switch value {
-        case .list(let items): rounds = items.enumerated().map { (.int(Int64($0.offset)), $0.element) }
+        case .list(let items): rounds = (items.count, { (.int(Int64($0)), items[$0]) })
         case .map(let entries):
-            rounds = entries.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
-                .map { (.string($0.key), $0.value) }
+            budget.steps -= entries.count
+            let sorted = entries.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
+            rounds = (sorted.count, { (.string(sorted[$0].key), sorted[$0].value) })
         case .int(let limit):
-            guard limit <= Int64(TemplateLimits.stepsMax) else {
+            guard limit <= Int64(budget.maximumSteps) else {
                 throw tooManySteps(at: branch.pipeline.place)
             }
-            rounds = (0..<max(0, limit)).map { (.int($0), .int($0)) }
-        case .null: rounds = []
+            rounds = (Int(max(0, limit)), { (.int(Int64($0)), .int(Int64($0))) })
+        case .null: rounds = (0, { _ in (.null, .null) })
         case .string, .double, .bool:
             throw error("range can't iterate over \(value.printed)", at: branch.pipeline.place)
         }
-        guard !rounds.isEmpty else { return try walk(branch.otherwise, dot: dot) }
-        for (key, element) in rounds {
+        guard rounds.count > 0 else { return try walk(branch.otherwise, dot: dot) }
+        for round in 0..<rounds.count {
+            let (key, element) = rounds.at(round)
             try count(at: branch.pipeline.place)
             let inside = variables.count
             defer { variables.removeSubrange(inside...) }
@@ -209,10 +210,14 @@ struct Evaluator {
         for operand in operands { arguments.append(try evaluate(operand, dot: dot)) }
         if let final { arguments.append(final) }
         let function = template.functions[name]
-        return try calling(name, at: place) { () throws(TemplateError) in
+        let allocates: Bool = isOwn && TemplateBudget.allocates(name)
+        guard !allocates || budget.hasRoom(for: name, arguments) else { throw error(tooLong, at: place) }
+        let result = try calling(name, at: place) { () throws(TemplateError) in
             if let function { return try function.body(arguments) }
             return try Builtin.call(name, arguments)
         }
+        if allocates { budget.resultBytes -= TemplateBudget.size(of: result) }
+        return result
     }
 
     /// `and` and `or` evaluate no further than they need to.
@@ -244,32 +249,32 @@ struct Evaluator {
                 error.isArgumentCount ? error.message : "error calling \(name): \(error.message)", at: place)
         }
         if case .string(let text) = result, text.utf8.count > TemplateLimits.outputBytesMax {
-            throw error(Self.tooLong, at: place)
+            throw error(tooLong, at: place)
         }
         return result
     }
 
     // MARK: Bounds and errors
 
-    private static let tooLong = "output is longer than \(TemplateLimits.outputBytesMax) bytes"
+    private var tooLong: String { "output is longer than \(budget.maximumBytes) bytes" }
 
     private mutating func write(_ text: String, at place: Place?) throws(TemplateError) {
-        outputBytes += text.utf8.count
-        guard outputBytes <= TemplateLimits.outputBytesMax else {
-            throw error(Self.tooLong, at: place ?? Place(position: 0, end: 0))
+        budget.outputBytes -= text.utf8.count
+        guard budget.outputBytes >= 0 else {
+            throw error(tooLong, at: place ?? Place(position: 0, end: 0))
         }
         output += text
     }
 
     private mutating func count(at place: Place) throws(TemplateError) {
-        steps += 1
-        guard steps <= TemplateLimits.stepsMax else {
+        budget.steps -= 1
+        guard budget.steps >= 0 else {
             throw tooManySteps(at: place)
         }
     }
 
     private func tooManySteps(at place: Place) -> TemplateError {
-        error("more than \(TemplateLimits.stepsMax) steps", at: place)
+        error("more than \(budget.maximumSteps) steps", at: place)
     }
 
     private func source(of place: Place) -> String {

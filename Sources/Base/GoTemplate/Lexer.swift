@@ -1,6 +1,7 @@
 /// Cuts a template into tokens; an error is the last token.
 struct Lexer {
     private let source: [UInt8]
+    private let maximum: Int
     private var position = 0
     private var parentheses = 0
     private var tokens: [Token] = []
@@ -10,13 +11,14 @@ struct Lexer {
         "block", "break", "continue", "define", "else", "end", "if", "range", "template", "with",
     ]
 
-    static func tokens(of source: [UInt8]) -> [Token] {
-        var lexer = Lexer(source: source)
+    /// Nil if there are more than `maximum`.
+    static func tokens(of source: [UInt8], maximum: Int) -> [Token]? {
+        var lexer = Lexer(source: source, maximum: maximum)
         lexer.run()
-        return lexer.tokens
+        return lexer.tokens.count > maximum ? nil : lexer.tokens
     }
 
-    private init(source: [UInt8]) { self.source = source }
+    private init(source: [UInt8], maximum: Int) { (self.source, self.maximum) = (source, maximum) }
 
     private mutating func run() {
         var trimsNext = false
@@ -259,6 +261,7 @@ struct Lexer {
 
     private mutating func append(_ kind: Token.Kind, _ text: String, from start: Int, to end: Int? = nil) {
         tokens.append(Token(kind: kind, text: text, position: start, end: end ?? position))
+        if tokens.count > maximum { failed = true }
     }
 
     @discardableResult

@@ -12,8 +12,13 @@ struct Parser {
     /// What a list of statements ended with.
     private enum Ending { case end, otherwise, source }
 
-    static func parse(_ source: [UInt8], functions: Set<String>) throws(TemplateError) -> [Statement] {
-        var parser = Parser(tokens: Lexer.tokens(of: source), source: source, functions: functions)
+    static func parse(_ source: [UInt8], functions: Set<String>, maximumTokens: Int) throws(TemplateError)
+        -> [Statement]
+    {
+        guard let tokens = Lexer.tokens(of: source, maximum: maximumTokens) else {
+            throw TemplateError("template: :1: more than \(maximumTokens) words and signs: use fewer placeholders")
+        }
+        var parser = Parser(tokens: tokens, source: source, functions: functions)
         let (statements, ending) = try parser.statements()
         switch ending {
         case .source: return statements

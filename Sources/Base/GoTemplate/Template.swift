@@ -20,6 +20,7 @@ package struct Template: Sendable {
     let statements: [Statement]
     let functions: [String: Function]
     let missingKey: MissingKey
+    private let budget: TemplateBudget
 
     /// Reads a template.
     ///
@@ -28,18 +29,28 @@ package struct Template: Sendable {
     /// field.
     /// - Throws: what Go would say, such as `template: :1: unexpected "}" in operand`.
     package init(
-        parsing text: String, functions: [String: Function] = [:], missingKey: MissingKey = .noValue
+        parsing text: String, functions: [String: Function] = [:], missingKey: MissingKey = .noValue,
+        budget: TemplateBudget = .fields
     ) throws(TemplateError) {
         source = Array(text.utf8)
-        (self.functions, self.missingKey) = (functions, missingKey)
-        statements = try Parser.parse(source, functions: Builtin.names.union(functions.keys))
+        (self.functions, self.missingKey, self.budget) = (functions, missingKey, budget)
+        statements = try Parser.parse(
+            source, functions: Builtin.names.union(functions.keys), maximumTokens: budget.maximumTokens)
     }
 
     /// The text that the template makes of a value.
     /// - Throws: what Go would say, such as
     ///   `template: :1:2: executing "" at <.Nope>: can't evaluate field Nope in type string`.
     package func render(_ value: TemplateValue) throws(TemplateError) -> String {
-        var evaluator = Evaluator(template: self, root: value)
+        var own: TemplateBudget = budget
+        return try render(value, within: &own)
+    }
+
+    /// The same, with a budget that other templates share.
+    package func render(_ value: TemplateValue, within budget: inout TemplateBudget) throws(TemplateError) -> String {
+        budget.allow(sourceBytes: source.count)
+        var evaluator = Evaluator(template: self, root: value, budget: budget)
+        defer { budget = evaluator.budget }
         return try evaluator.run()
     }
 
@@ -85,7 +96,7 @@ package struct Template: Sendable {
     private init(
         source: [UInt8], statements: [Statement], functions: [String: Function], missingKey: MissingKey
     ) {
-        (self.source, self.statements) = (source, statements)
+        (self.source, self.statements, budget) = (source, statements, .document)
         (self.functions, self.missingKey) = (functions, missingKey)
     }
 }

@@ -27,16 +27,16 @@ package struct TaskTemplate: Sendable {
     /// The container spec with every placeholder replaced.
     /// - Throws: `.invalidArgument`, saying which field could not be expanded and why.
     package func expand(_ spec: ContainerSpec) throws(SwarmError) -> ContainerSpec {
-        var spec = spec
-        if let hostname = spec.hostname { spec.hostname = try expand(hostname, "hostname") }
+        var (spec, budget) = (spec, TemplateBudget.fields)
+        if let hostname = spec.hostname { spec.hostname = try expand(hostname, "hostname", &budget) }
         if let env = spec.env {
             var expanded: [String] = []
-            for entry in env { expanded.append(try expandValue(of: entry)) }
+            for entry in env { expanded.append(try expandValue(of: entry, &budget)) }
             spec.env = expanded
         }
         if let mounts = spec.mounts {
             var expanded: [Mount] = []
-            for mount in mounts { expanded.append(try expand(mount)) }
+            for mount in mounts { expanded.append(try expand(mount, &budget)) }
             spec.mounts = expanded
         }
         return spec
@@ -46,7 +46,8 @@ package struct TaskTemplate: Sendable {
     static func hostname(of task: SwarmTask, on node: String) -> String {
         let asked = task.spec.containerSpec?.hostname ?? ""
         guard asked.contains("{{") else { return asked }
-        return (try? TaskTemplate(task, hostname: node).expand(asked, "hostname")) ?? ""
+        var budget = TemplateBudget.fields
+        return (try? TaskTemplate(task, hostname: node).expand(asked, "hostname", &budget)) ?? ""
     }
 
     /// The host names without a dot of the first 64 slots, if they follow from the slot alone.
@@ -62,20 +63,22 @@ package struct TaskTemplate: Sendable {
         }.filter { !$0.contains(".") }
     }
 
-    private func expand(_ mount: Mount) throws(SwarmError) -> Mount {
+    private func expand(_ mount: Mount, _ budget: inout TemplateBudget) throws(SwarmError) -> Mount {
         var mount = mount
         if let source = mount.source {
-            mount.source = try expand(source, "mounts", context: "expanding mount source \(Self.quoted(source)): ")
+            mount.source = try expand(
+                source, "mounts", &budget, context: "expanding mount source \(Self.quoted(source)): ")
         }
         if let target = mount.target {
-            mount.target = try expand(target, "mounts", context: "expanding mount target \(Self.quoted(target)): ")
+            mount.target = try expand(
+                target, "mounts", &budget, context: "expanding mount target \(Self.quoted(target)): ")
         }
         for (key, value) in mount.volumeOptions?.labels ?? [:] {
-            mount.volumeOptions?.labels?[key] = try expand(value, "mounts")
+            mount.volumeOptions?.labels?[key] = try expand(value, "mounts", &budget)
         }
         for (key, value) in mount.volumeOptions?.driverConfig?.options ?? [:] {
             do throws(SwarmError) {
-                mount.volumeOptions?.driverConfig?.options?[key] = try expand(value, "mounts")
+                mount.volumeOptions?.driverConfig?.options?[key] = try expand(value, "mounts", &budget)
             } catch {
                 guard MountOptionList.redacted(value) != value else { throw error }
                 // The template parser's error may quote part of the password.
@@ -89,22 +92,25 @@ package struct TaskTemplate: Sendable {
     }
 
     /// Only what stands behind the first `=` of a variable is a template.
-    private func expandValue(of entry: String) throws(SwarmError) -> String {
+    private func expandValue(of entry: String, _ budget: inout TemplateBudget) throws(SwarmError) -> String {
         guard let sign = entry.firstIndex(of: "=") else { return entry }
         let value = String(entry[entry.index(after: sign)...])
-        return try String(entry[...sign]) + expand(value, "env", context: "expanding env \(Self.quoted(entry)): ")
+        return try String(entry[...sign])
+            + expand(value, "env", &budget, context: "expanding env \(Self.quoted(entry)): ")
     }
 
     private static func quoted(_ text: String) -> String {
         "\"" + text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"") + "\""
     }
 
-    private func expand(_ text: String, _ field: String, context: String = "") throws(SwarmError) -> String {
+    private func expand(
+        _ text: String, _ field: String, _ budget: inout TemplateBudget, context: @autoclosure () -> String = ""
+    ) throws(SwarmError) -> String {
         guard text.contains("{{") else { return text }
         do throws(TemplateError) {
-            return try Template(parsing: text, missingKey: .error).render(values)
+            return try Template(parsing: text, missingKey: .error).render(values, within: &budget)
         } catch {
-            throw SwarmError(.invalidArgument, "expanding \(field) failed: \(context)\(Self.words(error))")
+            throw SwarmError(.invalidArgument, "expanding \(field) failed: \(context())\(Self.words(error))")
         }
     }
 
@@ -113,7 +119,8 @@ package struct TaskTemplate: Sendable {
         file text: String, _ what: String, _ attachments: TemplateAttachments
     ) throws(SwarmError) -> String {
         do throws(TemplateError) {
-            return try Template(parsing: text, functions: attachments.functions, missingKey: .error).render(values)
+            return try Template(parsing: text, functions: attachments.functions, missingKey: .error, budget: .document)
+                .render(values)
         } catch {
             throw SwarmError(.invalidArgument, "failed to expand \(what): \(Self.words(error))")
         }

@@ -15,6 +15,11 @@ import Testing
         }
     }
 
+    /// With the largest budget.
+    private func failure(_ text: String, _ value: TemplateValue = service) -> String {
+        do { return try Template(parsing: text, budget: .document).render(value) } catch { return error.description }
+    }
+
     @Test func `nesting is bounded`() {
         let parentheses =
             "{{" + String(repeating: "(", count: 5000) + "1" + String(repeating: ")", count: 5000) + "}}"
@@ -40,6 +45,29 @@ import Testing
         #expect(failure("{{range 9000000000000000000}}{{end}}").hasSuffix("more than 5000000 steps"))
         #expect(failure("{{printf \"%999999999d\" 1}}").hasSuffix("a width or precision is at most 10000"))
         #expect(failure("{{pad \"x\" 999999999 0}}").contains("a width is 0 to 10000"))
+    }
+
+    /// `$x` has 40 KiB.
+    @Test(arguments: [
+        ("{{range 5000000}}{{end}}", "more than 100000 steps"),
+        ("{{range 1000}}{{$x}}{{end}}", "longer than 2097152 bytes"),
+        ("{{range 1000}}{{$y := upper $x}}{{end}}", "longer than 2097152 bytes"),
+        ("{{join (split $x \"\") $x}}", "longer than 2097152 bytes"),
+        ("{{len (split (print $x $x) \"\")}}", "longer than 2097152 bytes"),
+        ("{{print" + String(repeating: " $x", count: 10_000) + "}}", "longer than 2097152 bytes"),
+        (String(repeating: "{{1}}", count: 20_000), "more than 50000 words and signs"),
+    ])
+    func `a field cannot take much memory`(text: String, reason: String) {
+        let start = "{{$x := \"0123456789\"}}" + String(repeating: "{{$x = print $x $x}}", count: 12)
+        let error = #expect(throws: TemplateError.self) { try Template(parsing: start + text).render(service) }
+        #expect(error?.description.contains(reason) == true)
+    }
+
+    @Test func `fields share a budget, which ordinary ones never use up`() throws {
+        var budget = TemplateBudget.fields
+        let (plain, wide) = (try Template(parsing: "{{.Name}}"), try Template(parsing: "{{pad `x` 10000 10000}}"))
+        for _ in 0..<60_000 { _ = try plain.render(service, within: &budget) }
+        #expect((0..<200).count { _ in (try? wide.render(service, within: &budget)) != nil } == 105)
     }
 
     @Test func `random templates end in text or in an error`() {

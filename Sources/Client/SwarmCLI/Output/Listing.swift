@@ -95,7 +95,7 @@ package struct OutputTemplate: Sendable {
         do {
             template = try Template(
                 parsing: self.text, functions: complete ? RowFunctions.all : [:],
-                missingKey: complete ? .error : .noValue)
+                missingKey: complete ? .error : .noValue, budget: .document)
         } catch {
             throw CommandFailure("\(error)", status: complete ? 1 : CommandFailure.templateStatus)
         }
@@ -112,7 +112,7 @@ package struct OutputTemplate: Sendable {
             guard !isComplete else { return try template.render(TemplateValue(value)) }
             let json = MemberOrder(of: value).function
             let functions = GoFields.methods(for: value).merging(methods) { $1 }.merging(["json": json]) { $1 }
-            return try Template(parsing: text, functions: functions).render(TemplateValue(value))
+            return try Template(parsing: text, functions: functions, budget: .document).render(TemplateValue(value))
         } catch {
             throw CommandFailure("template parsing error: \(error)")
         }
