@@ -8,6 +8,19 @@ protocol ListedObjects: Sendable {
     mutating func write(_ id: ObjectID, to json: OrderedJSON) throws
 }
 
+/// Objects that are at hand. They share their large strings with the store, so only their JSON would take memory.
+struct ListedValues<Value: Encodable & Sendable>: ListedObjects {
+    private var rest: ArraySlice<Value>
+
+    static func response(_ values: [Value]) throws -> Response {
+        try ListAnswer.response(values.map { _ in "" }, ListedValues(rest: values[...]))
+    }
+
+    mutating func write(_: ObjectID, to json: OrderedJSON) throws {
+        if let value = rest.popFirst() { try json.write(value) }
+    }
+}
+
 /// A list of objects in the making, piece by piece.
 ///
 /// A short list is one body. A long one is written while the client reads it: ten thousand tasks take no more memory

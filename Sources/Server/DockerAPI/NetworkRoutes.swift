@@ -160,7 +160,7 @@ extension EngineRoutes {
             else { continue }
             answer.append(Self.local(name))
         }
-        return try Self.json(answer)
+        return try ListedValues.response(answer)
     }
 
     /// Whether tasks of this node or of others have addresses on it, or services ask for it.
@@ -229,7 +229,7 @@ extension EngineRoutes {
             let secrets = visible.store.secrets.sorted.filter {
                 Self.matches($0.id, $0.spec.name, $0.spec.labels, filters) && isVisible($0)
             }
-            return try Self.json(secrets.map(Self.withoutData).shown(to: request.principal))
+            return try ListedValues.response(secrets.map(Self.withoutData).shown(to: request.principal))
         }
         router.on(.GET, "/secrets/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             let secret = try await visible(to: request).secret(request.capture("id"))
@@ -277,7 +277,7 @@ extension EngineRoutes {
                 Self.matches($0.id, $0.spec.name, $0.spec.labels, filters) && (asksForAll || !$0.isStackRevision)
                     && isVisible($0)
             }
-            return try Self.json(configs.map(Self.withLabels).shown(to: request.principal))
+            return try ListedValues.response(configs.map(Self.withLabels).shown(to: request.principal))
         }
         router.on(.GET, "/configs/{id}", access: .viewer, stacks: .filtered, mayBlock: false) { request in
             let config = try await visible(to: request).config(request.capture("id"))

@@ -14,13 +14,13 @@ extension Request {
     /// `ownFields` are names that keep their spelling, although Docker has another.
     package func decode<Value: Decodable>(_ type: Value.Type, ownFields: [String] = []) async throws -> Value {
         let content = head.headers.first(name: "content-type") ?? ""
-        let buffer = try await body.collect(upTo: Self.bodyMax)
-        guard buffer.readableBytes > 0 else { return try decode(Array("{}".utf8)) }
+        let bytes = Array(buffer: try await body.collect(upTo: Self.bodyMax))
+        guard !bytes.isEmpty else { return try decode(Array("{}".utf8)) }
         guard content.isEmpty || content.lowercased().hasPrefix("application/json") else {
             throw SwarmError(
                 .invalidArgument, "unsupported Content-Type header (\(content)): must be 'application/json'")
         }
-        return try decode(Array(buffer.readableBytesView), ownFields)
+        return try decode(bytes, ownFields)
     }
 
     private func decode<Value: Decodable>(_ bytes: [UInt8], _ ownFields: [String] = []) throws -> Value {

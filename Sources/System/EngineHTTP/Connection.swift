@@ -1,6 +1,8 @@
+import HostSystem
 import Logging
 import NIOCore
 import NIOHTTP1
+import SwarmCore
 import SwarmModel
 
 /// Hands out the parts of one connection.
@@ -12,15 +14,21 @@ final class PartReader: @unchecked Sendable {
     private var proceed: (@Sendable () async throws -> Void)?
     private(set) var inBody = false
     private(set) var hijacked = false
+    private var expectsBytes = false
+    private var hasTimedOut = false
+    let watch: BodyWatch
 
-    init(_ inbound: NIOAsyncChannelInboundStream<HTTPServerRequestPart>) {
+    init(_ inbound: NIOAsyncChannelInboundStream<HTTPServerRequestPart>, of channel: any Channel) {
         iterator = inbound.makeAsyncIterator()
+        watch = BodyWatch(channel)
     }
 
     func nextHead() async throws -> HTTPRequestHead? {
         while let part = try await iterator.next() {
             guard case .head(let head) = part else { continue }
             inBody = true
+            expectsBytes = head.declaredBodyBytes != 0
+            if expectsBytes { watch.allow(BodyWatch.streamed) }
             return head
         }
         return nil
@@ -35,11 +43,17 @@ final class PartReader: @unchecked Sendable {
     func nextBodyPart() async throws -> ByteBuffer? {
         guard inBody || hijacked else { return nil }
         if let proceed = self.proceed.take() { try await proceed() }
+        let isWatched = inBody && expectsBytes
+        if isWatched { watch.beginWait() }
+        defer { if isWatched { watch.endWait() } }
         do {
             if case .body(let bytes)? = try await iterator.next() { return bytes }
         } catch is HTTPParserError where inBody {
             inBody = false
             throw APIError(.badRequest, "the body of the request is malformed or cut short")
+        } catch let silence as APIError {
+            (inBody, hasTimedOut) = (false, true)
+            throw silence
         }
         inBody = false
         return nil
@@ -52,12 +66,15 @@ final class PartReader: @unchecked Sendable {
 
     /// Reads on until the next request can be read. False when that is not worth it.
     func skipBody(upTo limit: Int) async throws -> Bool {
-        guard proceed.take() == nil else { return false }
+        guard proceed.take() == nil, !hasTimedOut else { return false }
+        if inBody, expectsBytes { watch.allow(BodyWatch.unwanted) }
         var skipped = 0
-        while let part = try await nextBodyPart() {
-            skipped += part.readableBytes
-            if skipped > limit { return false }
-        }
+        do {
+            while let part = try await nextBodyPart() {
+                skipped += part.readableBytes
+                if skipped > limit { return false }
+            }
+        } catch  where hasTimedOut { return false }
         return true
     }
 
@@ -86,6 +103,7 @@ struct Connection: Sendable {
     let peer: Peer
     let usesTLS: Bool
     let presence: PeerPresence
+    let client: ClientAccount
     let guardian: Guardian
     let frontend: (any Frontend)?
     let patience: Scheduled<Void>?
@@ -95,7 +113,7 @@ struct Connection: Sendable {
     func run(_ channel: Wire) async throws {
         try await channel.executeThenClose { inbound in
             let outbound = WireSender(channel: channel.channel)
-            let parts = PartReader(inbound)
+            let parts = PartReader(inbound, of: channel.channel)
             var posted = 0
             var known: Principal.Identity?
             var authorization = KeptAuthorization()
@@ -121,7 +139,10 @@ struct Connection: Sendable {
                         try await PeerIdentity.resolve(peer, on: channel.channel, usesTLS: usesTLS)
                     }
                 known = identity
-                let response = await respond(to: head, body: RequestBody(source: parts), from: identity)
+                let body = RequestBody(source: parts, client: client)
+                let (response, place) = affordable(await respond(to: head, body: body, from: identity))
+                defer { place?.release() }
+                place?.whenOverdue { _ in outbound.channel.close(promise: nil) }
                 guard try await send(response, to: head, parts, outbound, &posted) else { break }
             }
             // The pipeline closes the channel once everything is flushed; until then input is of no interest.
@@ -134,6 +155,15 @@ struct Connection: Sendable {
     {
         guard let frontend else { return await router.respond(to: head, body: body, from: identity) }
         return await frontend.respond(to: head) { await router.respond(to: $0, body: body, from: identity) }
+    }
+
+    /// The response with its place among the unread ones, or an error in its stead.
+    private func affordable(_ response: Response) -> (Response, AsyncPool.Place?) {
+        guard case .bytes(let bytes) = response.body else { return (response, nil) }
+        do { return (response, try client.willSend(bytes.readableBytes)) } catch {
+            let outcome = "the request ended with status \(response.status.code), but its response was dropped"
+            return (.error(.tooManyRequests, "\(outcome): \(error.message)"), nil)
+        }
     }
 
     /// An unread rest of a body is skipped up to this size, as in Go; beyond it the connection ends.
@@ -149,7 +179,7 @@ struct Connection: Sendable {
     ) async throws -> Bool {
         var head = ResponseHead(
             status: response.status, headers: response.headers, framing: .none,
-            close: !request.isKeepAlive || presence.isDraining)
+            close: !request.isKeepAlive || presence.isDraining || client.mustClose(after: request))
         switch response.body {
         case .bytes(let bytes):
             // An answer before `100 Continue` or in the middle of a long upload ends the connection.
@@ -174,7 +204,7 @@ struct Connection: Sendable {
                 break
             }
             try await outbound.send(.head(head))
-            let writer = BodyWriter(wire: outbound)
+            let writer = BodyWriter(wire: outbound, client: client)
             try await presence.whilePresent { try await produce(writer) }
             if try await parts.skipBody(upTo: Self.skipLimit) == false || presence.isDraining {
                 head.close = true
@@ -186,7 +216,8 @@ struct Connection: Sendable {
             _ = try await parts.skipBody(upTo: Self.skipLimit)
             parts.hijack()
             try await outbound.send(.hijack(head))
-            let raw = RawConnection(input: RequestBody(source: parts), output: BodyWriter(wire: outbound))
+            let raw = RawConnection(
+                input: RequestBody(source: parts), output: BodyWriter(wire: outbound, client: client))
             try await presence.whilePresent { try await serve(raw) }
             try await outbound.send(.close)
             return false

@@ -35,6 +35,7 @@ package struct Listener: Sendable {
     package var frontend: (any Frontend)?
     /// An optional listener that cannot bind logs a warning and keeps trying. Any other one throws.
     package var isOptional = false
+    private let largeHeads = LargeHeads()
 
     package init(
         _ address: Address, tls: NIOSSLContext? = nil, guardian: Guardian = .none, router: Router,
@@ -55,6 +56,7 @@ package struct Listener: Sendable {
         let wire: Connection.Wire
         let peer: Peer
         let presence: PeerPresence
+        let client: ClientAccount
         /// Closes the connection of a client that asks nothing.
         let patience: Scheduled<Void>?
     }
@@ -63,7 +65,8 @@ package struct Listener: Sendable {
     private static let refusalTimeout = TimeAmount.seconds(1)
     /// At most this many clients wait for that response. Further connections are closed at once.
     private static let maximumRefusals = 64
-    /// How long a client from the network may take for its handshake and its first request's head.
+    /// How long a client from the network may take for its handshake and its first request's head, and any
+    /// client for a head that it has begun.
     static let patience = TimeAmount.seconds(30)
 
     /// Serves until the task is cancelled; then accepts no more, ends streams, lets running requests finish.
@@ -110,7 +113,7 @@ package struct Listener: Sendable {
                     try await server.executeThenClose { accepted in
                         for try await connection in accepted {
                             let limit = min(ClientLimit.current, maximumClients)
-                            guard connections.count < limit else {
+                            guard connections.count < limit || connections.closeOldestStranger() else {
                                 // Once for each time that it is full: whoever fills it could fill the log, too.
                                 if !isFull {
                                     logger.warning(
@@ -124,7 +127,7 @@ package struct Listener: Sendable {
                                     try? await connection.wire.executeThenClose { _ in }
                                     continue
                                 }
-                                let key = refused.add(connection.wire.channel)
+                                let key = refused.add(connection.wire.channel, connection.client)
                                 group.addTask {
                                     await refuse(connection.wire, limit: limit)
                                     refused.remove(key)
@@ -132,7 +135,7 @@ package struct Listener: Sendable {
                                 continue
                             }
                             isFull = false
-                            let key = connections.add(connection.wire.channel)
+                            let key = connections.add(connection.wire.channel, connection.client)
                             group.addTask {
                                 await serve(connection, among: connections)
                                 connections.remove(key)
@@ -152,7 +155,7 @@ package struct Listener: Sendable {
         let response = Response.error(
             .serviceUnavailable, "swarmd serves at most \(limit) API clients at a time: close some and retry")
         try? await wire.executeThenClose { inbound in
-            let parts = PartReader(inbound)
+            let parts = PartReader(inbound, of: channel)
             guard let request = try await parts.nextHead(), case .bytes(let body) = response.body else { return }
             let head = ResponseHead(
                 status: response.status, headers: response.headers, framing: .length(body.readableBytes), close: true)
@@ -164,8 +167,9 @@ package struct Listener: Sendable {
     private func serve(_ accepted: Accepted, among connections: Connections) async {
         let connection = Connection(
             router: router, peer: accepted.peer, usesTLS: tls != nil, presence: accepted.presence,
-            guardian: guardian, frontend: frontend, patience: accepted.patience,
+            client: accepted.client, guardian: guardian, frontend: frontend, patience: accepted.patience,
             hasRoom: { connections.count <= DescriptorReserve.firstClients || DescriptorReserve.minimal.hasRoom })
+        defer { accepted.client.close() }
         do {
             // Where its bytes come and go: a request changes threads for what it asks of others alone. Routes that may
             // wait for a disk leave the loop, see `Router.offLoop`.
@@ -185,7 +189,9 @@ package struct Listener: Sendable {
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             // Most clients send one short request and then wait. The buffer grows for those that send more.
             .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 65536))
+                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 32768))
+            // With the watermarks, this bounds what a connection holds of a body that nobody reads yet.
+            .childChannelOption(.maxMessagesPerRead, value: 1)
         switch address {
         case .unix(let path, let mode, let group):
             let fd = try UnixSocket.bind(path: path, mode: mode, group: group)
@@ -209,19 +215,25 @@ package struct Listener: Sendable {
     private func configure(_ channel: any Channel) -> EventLoopFuture<Accepted> {
         channel.eventLoop.makeCompletedFuture {
             let presence = PeerPresence()
+            let client = ClientAccount(isLocal: { if case .tcp = address { false } else { true } }())
             let decoder = WireDecoder()
             let pipeline = channel.pipeline.syncOperations
             if let tls = tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
             try pipeline.addHandler(ByteToMessageHandler(decoder))
-            try pipeline.addHandler(WireHandler(decoder: decoder, encoder: encoder, presence: presence))
+            try pipeline.addHandler(
+                WireHandler(
+                    decoder: decoder, encoder: encoder, presence: presence, client: client, largeHeads: largeHeads))
             let wire = try Connection.Wire(
                 wrappingChannelSynchronously: channel,
-                configuration: .init(isOutboundHalfClosureEnabled: false))
+                configuration: .init(
+                    backPressureStrategy: .init(lowWatermark: 3, highWatermark: 4),
+                    isOutboundHalfClosureEnabled: false))
             var patience: Scheduled<Void>?
             if case .tcp = address {
                 patience = channel.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
             }
-            return Accepted(wire: wire, peer: try Peer(of: channel), presence: presence, patience: patience)
+            return Accepted(
+                wire: wire, peer: try Peer(of: channel), presence: presence, client: client, patience: patience)
         }
     }
 }
@@ -242,7 +254,7 @@ private final class LoopTaskExecutor: TaskExecutor {
 /// The open connections of a listener, so that they can be told to end.
 private final class Connections: Sendable {
     private struct State {
-        var channels: [Int: any Channel] = [:]
+        var channels: [Int: (channel: any Channel, client: ClientAccount)] = [:]
         var next = 0
         var isDraining = false
     }
@@ -250,10 +262,10 @@ private final class Connections: Sendable {
     private static let deadline = TimeAmount.seconds(5)
     private let state = Mutex(State())
 
-    func add(_ channel: any Channel) -> Int {
+    func add(_ channel: any Channel, _ client: ClientAccount) -> Int {
         let (key, isDraining) = state.withLock { state in
             state.next += 1
-            state.channels[state.next] = channel
+            state.channels[state.next] = (channel, client)
             return (state.next, state.isDraining)
         }
         if isDraining { end(channel) }
@@ -264,10 +276,20 @@ private final class Connections: Sendable {
 
     func remove(_ key: Int) { state.withLock { $0.channels[key] = nil } }
 
+    /// Makes room for a new client. False if all connections belong to authenticated callers.
+    func closeOldestStranger() -> Bool {
+        let oldest = state.withLock { state in
+            let key: Int? = state.channels.compactMap { $1.client.isStranger ? $0 : nil }.min()
+            return key.flatMap { state.channels.removeValue(forKey: $0) }
+        }
+        oldest?.channel.close(promise: nil)
+        return oldest != nil
+    }
+
     func drain() {
         let channels = state.withLock { state in
             state.isDraining = true
-            return Array(state.channels.values)
+            return state.channels.values.map(\.channel)
         }
         for channel in channels { end(channel) }
     }

@@ -1,3 +1,4 @@
+import HostSystem
 package import NIOCore
 package import NIOHTTP1
 import SwarmCore
@@ -103,7 +104,17 @@ package struct RequestBody: AsyncSequence, Sendable {
     package typealias Element = ByteBuffer
     private let nextPart: @Sendable () async throws -> ByteBuffer?
 
-    init(source: PartReader) { nextPart = { try await source.nextBodyPart() } }
+    /// Nil for a body that comes from no connection.
+    var watch: BodyWatch?
+    var client: ClientAccount?
+    /// The router sets these for the handler.
+    var account: BodyAccount?
+    var declaredBytes: Int?
+
+    init(source: PartReader, client: ClientAccount? = nil) {
+        nextPart = { try await source.nextBodyPart() }
+        (watch, self.client) = (source.watch, client)
+    }
 
     /// A body that comes from no connection. `nextPart` returns nil at the end.
     package init(nextPart: @escaping @Sendable () async throws -> ByteBuffer?) { self.nextPart = nextPart }
@@ -114,17 +125,6 @@ package struct RequestBody: AsyncSequence, Sendable {
     }
 
     package func makeAsyncIterator() -> AsyncIterator { AsyncIterator(nextPart: nextPart) }
-
-    package func collect(upTo limit: Int) async throws -> ByteBuffer {
-        var all = ByteBuffer()
-        for try await part in self {
-            guard all.readableBytes + part.readableBytes <= limit else {
-                throw APIError(.payloadTooLarge, "request body too large")
-            }
-            all.writeImmutableBuffer(part)
-        }
-        return all
-    }
 }
 
 /// Sends the parts of a streamed body; a call returns when the kernel has taken the bytes.
@@ -133,8 +133,12 @@ package struct BodyWriter: Sendable {
     /// Closes the connection without waiting for writes.
     package let abort: @Sendable () -> Void
 
-    init(wire: WireSender) {
-        send = { try await wire.send(.body($0)) }
+    init(wire: WireSender, client: ClientAccount) {
+        send = { bytes in
+            let place = try client.willSend(bytes.readableBytes)
+            defer { place?.release() }
+            try await wire.send(.body(bytes))
+        }
         abort = { wire.channel.close(promise: nil) }
     }
 

@@ -1,4 +1,5 @@
 package import NIOHTTP1
+import SwarmCore
 package import SwarmModel
 
 /// Docker's routes: literal segments, `{name}` for one segment, `{name...}` for one or more (image names).
@@ -41,6 +42,11 @@ package struct Router: Sendable {
     package var authenticate: Authenticator
     package var revocation: (any RevocationCheck)?
     package var auditor: (any RequestAuditor)?
+    /// All copies of a router share it.
+    package var budget: RequestBudget?
+
+    /// An error may quote the request.
+    private static let maximumErrorBytes = 32 << 10
 
     /// - Parameters:
     ///   - authenticate: runs before the handler of every matched request.
@@ -186,11 +192,27 @@ package struct Router: Sendable {
             caller = principal
             try declaration.check(principal)
             let check = revocation?.applies(to: principal) == true ? revocation : nil
-            var response = try await route.handler(makeRequest(principal, check?.checking(body, of: principal) ?? body))
+            // A caller without credentials has no stack at all.
+            let isAnonymous = principal.stacks == []
+            let owner: PoolOwner = isAnonymous ? .group("callers without credentials") : principal.poolOwner
+            if !isAnonymous { try body.client?.admit(owner, head: head, to: budget) }
+            var own = check?.checking(body, of: principal) ?? body
+            (own.watch, own.declaredBytes) = (body.watch, head.declaredBodyBytes)
+            own.account = budget.map { BodyAccount($0, owner: owner) }
+            defer { own.account?.close() }
+            // Decoding a large body would hold up the event loop's other connections.
+            let isLarge = own.declaredBytes ?? .max > RequestBudget.freeBytes
+            var response = try await (isLarge ? Self.offLoop(route.handler) : route.handler)(
+                makeRequest(principal, own))
             if let check { response.body = check.checking(response.body, of: principal) }
             return RequestOutcome(response: response, principal: principal)
         } catch {
-            let failure = error as? APIError ?? describe(error)
+            var failure = error as? APIError ?? describe(error)
+            if failure.message.utf8.count > Self.maximumErrorBytes {
+                let (text, half) = (failure.message.utf8, Self.maximumErrorBytes / 2)
+                failure.message = String(
+                    decoding: Array(text.prefix(half)) + "...".utf8 + text.suffix(half), as: UTF8.self)
+            }
             var response = Response.error(failure.status, failure.message)
             if failure.status == .unauthorized { response.headers.add(name: "WWW-Authenticate", value: "Bearer") }
             if failure.status == .tooManyRequests { response.headers.add(name: "Retry-After", value: "1") }

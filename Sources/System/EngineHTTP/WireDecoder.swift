@@ -18,7 +18,17 @@ final class WireDecoder: ByteToMessageDecoder {
     }
 
     private var mode = Mode.http
-    private let http = HTTPRequestDecoder()
+    private let http = HTTPRequestDecoder(limitConfiguration: limits)
+    /// The bytes since the last head or end of a request. The handler resets it.
+    var pendingBytes = 0
+    /// What the parser left in the buffer, which is counted already.
+    private var keptBytes = 0
+
+    private static var limits: NIOHTTPDecoderLimitConfiguration {
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        limits.maxHeaderListSize = 192 << 10
+        return limits
+    }
 
     /// Keeps all bytes that follow the request just parsed.
     func hold() {
@@ -35,7 +45,9 @@ final class WireDecoder: ByteToMessageDecoder {
     func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
         if case .http = mode {
             // `hold()` may be called from inside this call, when the end of a request is passed on.
+            pendingBytes += max(0, buffer.readableBytes - keptBytes)
             let result = try http.decode(context: context, buffer: &buffer)
+            keptBytes = buffer.readableBytes
             if case .http = mode { return result }
         }
         forward(&buffer, context)

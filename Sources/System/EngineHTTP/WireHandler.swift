@@ -29,6 +29,11 @@ final class WireHandler: ChannelDuplexHandler {
     private let decoder: WireDecoder
     private let encoder: ResponseEncoder
     private let presence: PeerPresence
+    private let client: ClientAccount
+    private let largeHeads: LargeHeads
+
+    /// Further pipelined requests are dropped, and the connection ends after the answers to these.
+    private static let maximumUnanswered = 256
 
     private var unanswered = 0
     private var framing = ResponseHead.Framing.none
@@ -42,8 +47,15 @@ final class WireHandler: ChannelDuplexHandler {
     private var inputEnded = false
     private var heldEOF = false
     private var heldRead = false
+    private var isFlooded = false
+    private var hasLargeHead = false
+    private var headTimeout: Scheduled<Void>?
 
-    init(decoder: WireDecoder, encoder: ResponseEncoder, presence: PeerPresence) {
+    init(
+        decoder: WireDecoder, encoder: ResponseEncoder, presence: PeerPresence, client: ClientAccount,
+        largeHeads: LargeHeads
+    ) {
+        (self.client, self.largeHeads) = (client, largeHeads)
         self.decoder = decoder
         self.encoder = encoder
         self.presence = presence
@@ -52,11 +64,15 @@ final class WireHandler: ChannelDuplexHandler {
     // MARK: Inbound
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        guard !closing else { return }
+        guard !closing, !isFlooded else { return }
         guard !hijacked else { return context.fireChannelRead(data) }
         switch Self.unwrapInboundIn(data) {
         case .head(let head):
             if holding { return }  // pipelined behind an upgrade: the connection ends before its turn
+            guard unanswered < Self.maximumUnanswered else { return (isFlooded, draining) = (true, true) }
+            headTimeout.take()?.cancel()
+            decoder.pendingBytes = 0
+            received(headBytes: head.byteCount, context)
             unanswered += 1
             requestComplete = false
             // llhttp stops on `Upgrade` and on CONNECT; being broader than it only costs a connection.
@@ -64,6 +80,7 @@ final class WireHandler: ChannelDuplexHandler {
         case .body: break
         case .end:
             requestComplete = true
+            decoder.pendingBytes = 0
             if asksForUpgrade {
                 decoder.hold()
                 holding = true
@@ -80,7 +97,28 @@ final class WireHandler: ChannelDuplexHandler {
     func channelReadComplete(context: ChannelHandlerContext) {
         // The task may have cancelled its reading, which stops `NIOAsyncChannel` from reading for good.
         if closing { context.read() }
+        if decoder.pendingBytes > 0, requestComplete, !holding, !hijacked, !closing { awaitRestOfHead(context) }
         context.fireChannelReadComplete()
+    }
+
+    private func awaitRestOfHead(_ context: ChannelHandlerContext) {
+        received(headBytes: decoder.pendingBytes, context)
+        guard headTimeout == nil, context.channel.isActive else { return }
+        headTimeout = context.eventLoop.assumeIsolated().scheduleTask(in: Listener.patience) {
+            if self.unanswered == 0 { context.close(promise: nil) }
+        }
+    }
+
+    private func received(headBytes: Int, _ context: ChannelHandlerContext) {
+        client.didReceive()
+        guard headBytes > LargeHeads.minimumBytes, !hasLargeHead, context.channel.isActive else { return }
+        hasLargeHead = true
+        largeHeads.add(context.channel)
+    }
+
+    private func forgetLargeHead(_ context: ChannelHandlerContext) {
+        if hasLargeHead { largeHeads.remove(context.channel) }
+        hasLargeHead = false
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -104,6 +142,8 @@ final class WireHandler: ChannelDuplexHandler {
 
     func channelInactive(context: ChannelHandlerContext) {
         presence.end()
+        headTimeout.take()?.cancel()
+        forgetLargeHead(context)
         context.fireChannelInactive()
     }
 
@@ -164,6 +204,9 @@ final class WireHandler: ChannelDuplexHandler {
         _ promise: EventLoopPromise<Void>?
     ) -> Bool {
         var head = head
+        if unanswered == 1, decoder.pendingBytes <= LargeHeads.minimumBytes || !requestComplete {
+            forgetLargeHead(context)
+        }
         // `holding` concerns the last request parsed; answers to those before it are not its business.
         head.close = head.close || (holding && unanswered == 1)
         framing = head.framing

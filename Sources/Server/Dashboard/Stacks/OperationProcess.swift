@@ -66,7 +66,7 @@ final class OperationProcess: Sendable {
 
     /// A process that does not read the order gives no report, which is where the failure shows.
     private func write(_ order: OperationOrder) {
-        var rest: ArraySlice<UInt8> = ArraySlice((try? JSONEncoder().encode(order)) ?? Data())
+        var rest: Data = (try? JSONEncoder().encode(order)) ?? Data()
         while !rest.isEmpty {
             let count: Int = unsafe rest.withUnsafeBytes {
                 unsafe send(channel, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))

@@ -2,6 +2,7 @@ import APITypes
 import Compose
 import Diagnostics
 import DockerAPI
+import EngineHTTP
 import FoundationEssentials
 import Store
 import SwarmCore
@@ -149,6 +150,7 @@ struct StoredStack {
     }
 
     private static func decode<Content: Decodable>(_ type: Content.Type, _ base64: String?) -> Content? {
-        base64.flatMap { Data(base64Encoded: $0) }.flatMap { try? JSONDecoder().decode(type, from: $0) }
+        guard let data = base64.flatMap({ Data(base64Encoded: $0) }), JSONWeight.isDecodable(data) else { return nil }
+        return try? JSONDecoder().decode(type, from: data)
     }
 }

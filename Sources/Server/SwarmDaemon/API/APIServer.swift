@@ -54,6 +54,7 @@ struct APIServer: Service {
                 logger.warning(
                     "a request has fields without effect", metadata: ["route": "\(route)", "fields": "\(text)"])
             }, nodeWarnings: { await api.node.feature(DataPathFeature.self)?.infoWarnings() ?? [] })
+        router.budget = RequestBudget()
         AccessRoutes(api).add(to: &router)
         for feature in api.node.features { feature.addRoutes(to: &router, api) }
         if let tracer = api.node.context.tracer, let auditor = router.auditor {

@@ -54,7 +54,7 @@ final class BackupRoutes: Sendable {
 
     private func restore(from request: Request) async throws -> Response {
         let passphrase = try Self.passphrase(of: request)
-        let body = try await request.body.collect(upTo: BackupFile.byteCountMax)
+        let body = try await request.body.collectBytes(upTo: BackupFile.byteCountMax)
         let backup = try await BackupWorker.run { try BackupFile(decrypting: Array(buffer: body), with: passphrase) }
         var node = SwarmInitialization(
             listenAddress: request.value("listenAddr") ?? "0.0.0.0:2377",

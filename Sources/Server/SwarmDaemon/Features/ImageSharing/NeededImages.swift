@@ -1,3 +1,4 @@
+import EngineHTTP
 import Execution
 import FoundationEssentials
 import Orchestration
@@ -56,7 +57,7 @@ actor NeededImages {
     }
 
     private static func images(inRevision config: Config) -> [ImageKey] {
-        guard let data = Data(base64Encoded: config.spec.data ?? ""),
+        guard let data = Data(base64Encoded: config.spec.data ?? ""), JSONWeight.isDecodable(data),
             let revision = try? JSONDecoder().decode(StackRevision.self, from: data)
         else { return [] }
         return revision.services.compactMap { ($0.spec.taskTemplate.containerSpec?.image).flatMap(ImageKey.init) }
