@@ -72,6 +72,11 @@ import Testing
         #expect(text == "move of data to host-b: first pass\nmove of data to host-b: final pass\n")
     }
 
+    @Test mutating func `a wait is shown without a terminal too`() {
+        move.progress = .init(.waiting("waiting for its turn"))
+        #expect(move.progressLine(showsBytes: false).text == "move of data to host-b: waiting for its turn")
+    }
+
     @Test mutating func `a service waits for a move as long as it takes, and not for lost data`() {
         func verdict(_ volume: VolumeStatus, _ task: SwarmTask) -> String? {
             var (judge, evidence) = (WaitJudge(), WaitEvidence(subject: .service("db"), findings: []))

@@ -162,6 +162,24 @@ import Testing
         #expect(try bench.shell("stat -c '%n %a' out out/*; wc -c < out/dump") == "out 755\nout/dump 644\n3145728\n")
     }
 
+    @Test(arguments: programs) func `a command that hangs early holds no lock`(program: String) async throws {
+        let bench = try Bench(program)
+        defer { bench.remove() }
+        var repository = try bench.repository()
+        repository.limits.silence = .milliseconds(100)
+        // A start of restic would fail in other words.
+        _ = try bench.shell("rm repo/config")
+        let failure = await message {
+            _ = try await repository.backUp(file: "dump", host: "swarm", tags: [], progress: { _ in }) {
+                input throws(SwarmError) in
+                try await input.write([1])
+                try? await Task.sleep(for: .seconds(60))
+                throw SwarmError(.unknown, "the command ended")
+            }
+        }
+        #expect(failure.contains("wrote nothing"))
+    }
+
     @Test(arguments: programs) func `retention removes only this swarm's snapshots, and no pinned one`(program: String)
         async throws
     {

@@ -185,7 +185,7 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
     package var failedVerification: Verification?
     /// One for each service's mount of it.
     package var mounts: [MountVerdict]?
-    /// A retention that is about to get shorter, or a move that is not tried again.
+    /// A retention that is about to get shorter, a move that is not tried again, or an operation that waits.
     package var notes: [String]?
 
     package init(name: String, state: State) { (self.name, self.state) = (name, state) }
@@ -206,12 +206,17 @@ package struct VolumeOperationStatus: Sendable, Equatable, Codable {
         package var activity: String
         package var bytes: Int64
         package var totalBytes: Int64?
+        /// Whether `activity` says what the operation waits for.
+        package var isWaiting: Bool?
 
         package init(_ progress: VolumeProgress) {
             (activity, bytes, totalBytes) = (progress.activity, progress.bytes, progress.totalBytes)
+            isWaiting = progress.isWaiting
         }
 
-        enum CodingKeys: String, CodingKey { case activity = "Activity", bytes = "Bytes", totalBytes = "TotalBytes" }
+        enum CodingKeys: String, CodingKey {
+            case activity = "Activity", bytes = "Bytes", totalBytes = "TotalBytes", isWaiting = "Waiting"
+        }
     }
 
     package var id: ObjectID

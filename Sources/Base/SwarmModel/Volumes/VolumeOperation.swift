@@ -83,6 +83,10 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package var result: VolumeStepResult?
     /// The services that ran on the volumes when it began.
     package var runningServices: [ObjectID] = []
+    /// The first stack in the requester's limit. All of a token's requests count in that stack's share too.
+    package var requesterStack: String?
+    /// Whether it may use the places that are reserved for admins.
+    package var isByAdmin: Bool?
     package var endedAt: Timestamp?
     package var error: String?
 
@@ -99,6 +103,16 @@ package struct VolumeOperation: ResourcePayload, Equatable {
     package var isRequested: Bool { cause == Self.requested }
     package var isAutomaticRestore: Bool { action == .restore && !isRequested }
     package var names: [String] { volumes.map(\.name) }
+
+    /// Whose share of a pool it uses.
+    package var poolOwner: PoolOwner {
+        guard let requesterStack, requesterStack != stack else { return PoolOwner(stack: stack) }
+        return .stacks([requesterStack, stack ?? requesterStack])
+    }
+
+    package mutating func noteRequester(_ principal: Principal) {
+        (requesterStack, isByAdmin) = (principal.stacks?.first, principal.poolOwner == .admin ? true : nil)
+    }
 
     /// The phase after the present one, if all goes well.
     package var nextPhase: Phase {
@@ -162,8 +176,16 @@ package struct VolumeProgress: Sendable, Equatable, Codable {
     package var activity: String
     package var bytes: Int64
     package var totalBytes: Int64?
+    /// Whether nothing is being done, and `activity` says what it waits for.
+    package var isWaiting: Bool?
 
     package init(_ activity: String, bytes: Int64 = 0, totalBytes: Int64? = nil) {
         (self.activity, self.bytes, self.totalBytes) = (activity, bytes, totalBytes)
+    }
+
+    package static func waiting(_ text: String) -> VolumeProgress {
+        var progress = VolumeProgress(text)
+        progress.isWaiting = true
+        return progress
     }
 }

@@ -125,8 +125,11 @@ extension VolumeOperationStatus {
         "\(action.noun) of \(volumes.joined(separator: ", ")) \(action == .move ? "to" : "on") \(node)"
     }
 
-    /// Without the bytes, the text changes only with the phase.
+    /// Without the bytes, the text changes only with the phase or a wait.
     func progressLine(showsBytes: Bool) -> ProgressLine {
+        if let progress, progress.isWaiting == true {
+            return ProgressLine("volume " + id, "\(subject): \(progress.activity)")
+        }
         var text: String = "\(subject): \(step)"
         if showsBytes, let progress {
             let total: String = progress.totalBytes.map { " of " + Size.human($0) } ?? ""

@@ -5,7 +5,6 @@ import SwarmModel
 
 /// The limits of the moves and backups that the planner starts by itself.
 enum VolumePacing {
-    static let maximumMovesPerSource: Int = 2
     /// How long a slot waits for another slot of its service that is starting.
     static let startTimeout: Duration = .seconds(300)
 }
@@ -54,14 +53,10 @@ extension Workspace {
             revisit(at: retry)
             return true
         }
-        let sources: Set<ObjectID?> = Set(group.volumes.map(\.node))
-        let busy: Int = store.volumes.activeOperations.count { move in
-            move.action == .move && move.volumes.contains { sources.contains($0.source) }
-        }
         awaitsOtherService = true
-        guard busy < VolumePacing.maximumMovesPerSource, isTurn(of: group, for: .volumeCopy(isRequested: false)) else {
-            return true
-        }
+        guard MoveTurns(in: store).wait(toMove: group.volumes, to: target) == nil,
+            isTurn(of: group, for: .volumeCopy(isRequested: false))
+        else { return true }
         let new = NewVolumeOperation(id: Identifier.random(using: &generator), cause: reason.text, in: store, at: now)
         // A silent source, a backup or a quarantine only delays it.
         guard let move = try? new.move(group, to: target) else { return true }

@@ -22,8 +22,14 @@ struct VolumeRequests {
 
     consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> ([StoreAction], CommandReply) {
         try store.require(command.feature)
-        let operation: VolumeOperation?
-        do throws(SwarmError) { operation = try perform(command) } catch {
+        var operation: VolumeOperation?
+        do throws(SwarmError) {
+            operation = try perform(command)
+            operation?.noteRequester(principal)
+            if let move = operation, move.action == .move, let wait = MoveTurns(in: store).wait(of: move) {
+                throw wait.refusal
+            }
+        } catch {
             throw command.subject.map { SwarmError(error.code, "cannot \($0): \(error.message)") } ?? error
         }
         if let operation { draft.begin(operation) }
@@ -146,6 +152,7 @@ struct VolumeRequests {
             do throws(SwarmError) {
                 var operation: VolumeOperation = try restore(part.source.volume, part.source, part.node, stack)
                 (operation.id, operation.batch) = (VolumeCommand.Part.id(at: index, in: id), id)
+                operation.noteRequester(principal)
                 draft.put(operation)
             } catch { throw SwarmError(error.code, "volume \(part.source.volume): \(error.message)") }
         }

@@ -14,7 +14,7 @@ package final class BulkTransport: Sendable {
     package struct Configuration: Sendable {
         package var defaultPort: UInt16 = 2377
         /// Accepted connections of verified nodes. A node may also open as many.
-        package var connectionsMax: Int = 32
+        package var connectionsMax: Int = 72
         /// Accepted connections that have not shown who they are.
         package var strangersMax: Int = 32
         package var connectTimeout: Duration = .seconds(3)

@@ -60,6 +60,21 @@ package actor ResticInput {
     /// The stream's length while the pipe is empty and more is to come.
     var starvedAt: Int64? { writing != nil && !Self.isReady(readingEnd, for: POLLIN, milliseconds: 0) ? count : nil }
 
+    /// Returns when the pipe is full or the stream is complete, or false if nothing was written for `silence`.
+    ///
+    /// restic starts only then, so a command that hangs before it holds no lock on the repository.
+    func waitUntilFilled(silence: Duration) async throws(SwarmError) -> Bool {
+        var last: (count: Int64, time: ContinuousClock.Instant) = (count, .now)
+        while let end = writing?.end, Self.isReady(end, for: POLLOUT, milliseconds: 0) {
+            if count != last.count { last = (count, .now) }
+            guard last.time.duration(to: .now) < silence else { return false }
+            guard (try? await Task.sleep(for: .milliseconds(50))) != nil else {
+                throw SwarmError(.unavailable, "the backup was cancelled")
+            }
+        }
+        return true
+    }
+
     /// Call it when the stream is complete, or else when restic is gone.
     func close() {
         guard let (end, watchdog) = writing.take() else { return }

@@ -86,6 +86,9 @@ package struct ResticRepository: Sendable {
         let summary = Mutex<JSONValue?>(nil)
         do throws(SwarmError) {
             try await Concurrently.run { [command] () throws(SwarmError) in
+                guard try await input.waitUntilFilled(silence: limits.silence) else {
+                    throw described(ResticFailure(kind: .silentCommand(limits.silence)))
+                }
                 let result: JSONValue? = try await run(command, waitingForLock: limits.lock)
                 summary.withLock { $0 = result }
             } and: { () throws(SwarmError) in

@@ -64,7 +64,7 @@ struct ResticRun: Sendable {
             do { return try await command?.run() } catch {
                 guard error.kind == .locked, .now < deadline else { throw error }
             }
-            progress(VolumeProgress("waiting for the repository's lock"))
+            progress(.waiting("waiting for the repository's lock"))
             _ = try? await ResticRun(repository, ["unlock"]).run()
             try? await Task.sleep(for: backoff.next(using: &generator))
             guard let renew else { continue }

@@ -7,8 +7,12 @@ package struct SnapshotKeeper: Sendable {
     private static let maximumForgotten: Int = 2000
 
     private let repository: ResticRepository
+    private let progress: ResticRepository.Progress
 
-    package init(_ repository: ResticRepository) { self.repository = repository }
+    /// `progress` hears of waits for the repository's lock.
+    package init(_ repository: ResticRepository, progress: @escaping ResticRepository.Progress = { _ in }) {
+        (self.repository, self.progress) = (repository, progress)
+    }
 
     package func apply(_ rules: [RetentionRule], sparing spared: [String]) async throws(SwarmError) {
         guard !rules.isEmpty else { return }
@@ -46,7 +50,8 @@ package struct SnapshotKeeper: Sendable {
             let ids: [String] = chosen.prefix(Self.maximumForgotten).map(\.id)
             return ids.isEmpty ? nil : ResticRun(repository, ["forget"] + (prunes ? ["--prune"] : []) + ids)
         }
-        guard let first = try await command() else { return }
+        guard var first = try await command() else { return }
+        first.progress = progress
         do { _ = try await first.run(waitingForLock: repository.limits.retentionLock, renew: command) } catch {
             throw repository.described(error)
         }

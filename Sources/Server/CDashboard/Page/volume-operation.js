@@ -31,9 +31,10 @@ function result({ Action, Node, Snapshots, Check }, name) {
 function progress({ Action, Phase, Node, Progress }) {
   const first = { verify: "restoring and checking a scratch copy", backup: "backing up", restore: "restoring" }[Action];
   const step = (Phase === "preparing" && first) || (phases[Phase] ?? Phase);
-  const { Activity = "", Bytes, TotalBytes } = Progress ?? {};
+  const { Activity = "", Bytes, TotalBytes, Waiting } = Progress ?? {};
   return [
     h("p", `${capitalize(step)} on ${Node}…`),
+    Waiting === true && h("p.muted", `${capitalize(Activity)}.`),
     Bytes > 0 && h("div", { "aria-live": "off" }, TotalBytes
       ? meter(capitalize(Activity), Bytes / TotalBytes, `${bytes(Bytes)} of ${bytes(TotalBytes)}`)
       : h("p.muted", `${capitalize(Activity)}: ${bytes(Bytes)}`)),

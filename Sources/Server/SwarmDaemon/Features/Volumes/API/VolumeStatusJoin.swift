@@ -1,4 +1,5 @@
 import APITypes
+import Orchestration
 import Scheduling
 import Store
 import SwarmCore
@@ -13,10 +14,12 @@ struct VolumeStatusJoin {
     private let answers: NodeInventories
     private let volumes: [String: [NodeInventories.OnNode<VolumeInventory.Volume>]]
     private let oldCopies: [String: [NodeInventories.OnNode<VolumeInventory.OldCopy>]]
+    private let moves: MoveTurns
     private var store: ObjectStore { scope.store }
 
     init(_ scope: VolumeScope, _ answers: NodeInventories) {
         (self.scope, self.answers, volumes, oldCopies) = (scope, answers, answers.volumes, answers.oldCopies)
+        moves = MoveTurns(in: scope.store)
     }
 
     /// Without a name: each volume that has a record, an old copy or an operation, or that a service names.
@@ -115,6 +118,11 @@ struct VolumeStatusJoin {
             .init($0, error: $0.error(withOutput: scope.seesOutput).map(shown))
         }
         status.notes = ShorterRetention.all(of: record, in: store).map(\.text)
+        for operation in [status.operation, status.verification] {
+            guard let operation, let progress = operation.progress, progress.isWaiting == true else { continue }
+            status.notes?.append("the \(operation.action.noun) of \(record.name) is \(progress.activity)")
+        }
+        if let wait = moves.wait(of: record) { status.notes?.append("the move of \(record.name) is \(wait)") }
         if let failure = record.moveFailure, failure.rulesOut(failure.target) {
             status.notes?.append(
                 "the move to \(scope.hostname(failure.target)) has stopped the tasks for nothing, and is not tried "

@@ -29,7 +29,12 @@ struct VolumeJobRunner: Sendable {
                     try await pull(item, job, onlyMeasures: true, progress)
                 }
             case .verify: return try await backups.verify(job, progress: progress)
-            case .restore: for item in job.operation.volumes { try await restore(item.name, job, progress) }
+            case .restore:
+                for item in job.operation.volumes where !copies.isStaged(item.name, by: job.operation.id) {
+                    try await backups.pools.restores.run(job.operation, progress) { () throws(SwarmError) in
+                        try await restore(item.name, job, progress)
+                    }
+                }
             case .backup: return try await backups.backUp(job, sources(of: job.operation), progress: progress)
             }
             return VolumeStepResult()
@@ -81,7 +86,6 @@ struct VolumeJobRunner: Sendable {
 
     private func restore(_ name: String, _ job: VolumeJob, _ progress: @escaping Progress) async throws(SwarmError) {
         let id: ObjectID = job.operation.id
-        guard !copies.isStaged(name, by: id) else { return }
         try await keeper.requireReplaceable(name, exceptTasks: true)
         try await BlockingWork.run { [copies] () throws(SwarmError) in
             try copies.discardStaging(by: id)

@@ -19,7 +19,8 @@ final class VolumeRoom: Sendable {
     ) async throws(SwarmError) {
         try await budget.reserve(
             claim(size, directory, operation), occupants: { await keeper.occupants(for: operation.stack) },
-            willWait: { progress(VolumeProgress("waiting for room")) })
+            willWait: { progress(.waiting("waiting for disk space that other backups or verifications use")) })
+        progress(VolumeProgress("starting"))
     }
 
     /// For all passes of rsync, which writes a changed file beside its former version if there is room for that.

@@ -96,7 +96,7 @@ struct BackupUpload: Sendable {
         progress(VolumeProgress("removing old snapshots"))
         do throws(SwarmError) {
             // The new ones stay even if another node's clock was ahead.
-            try await SnapshotKeeper(repository)
+            try await SnapshotKeeper(repository, progress: progress)
                 .apply(rules + others, sparing: result.snapshots.values.map(\.id) + (job.spared ?? []))
             return nil
         } catch { return "old snapshots were not removed, and the next backup tries again: \(error)" }

@@ -1,9 +1,10 @@
 import APITypes
-import ContainerdRuntime
+import HostSystem
 import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
+import Synchronization
 import VolumeEngines
 
 /// Finds a volume's snapshots on a manager. It needs no record, so it works in a new swarm too.
@@ -20,6 +21,8 @@ struct SnapshotFinder: Sendable {
         var target: BackupTarget
         /// Asks for other volumes' dumps too. An older manager would take them for the volume's own.
         var withDumps: Bool?
+        /// Whose share it uses. An older manager does not say.
+        var caller: Principal?
     }
 
     static let call = NodeCall<AnyManager, Query, [ResticSnapshot]>(
@@ -27,7 +30,11 @@ struct SnapshotFinder: Sendable {
     /// Of a node's response. The oldest are left out.
     private static let maximumSnapshots: Int = 2000
     /// Each restic takes about 100 MB to derive its key, and any viewer may ask for a list.
-    private static let listings = Turnstile(limit: 2)
+    private static let limits = PoolLimits(
+        "lists of a target's snapshots", places: 5, share: 2, reserved: 1, queue: 256, wait: .seconds(300),
+        hold: .seconds(1800))
+    /// By target, so that one that does not respond holds up no other.
+    private static let pools = Mutex<[String: AsyncPool]>([:])
 
     private let api: NodeAPI
 
@@ -36,7 +43,7 @@ struct SnapshotFinder: Sendable {
     /// The snapshot that the request names, or else the latest. Other stacks' snapshots do not exist for the caller.
     func find(_ volume: String, _ request: VolumeRequest, _ scope: VolumeScope) async throws(SwarmError) -> Found {
         let name: String = try Self.targetName(request.target, for: volume, in: scope.store)
-        let all: [ResticSnapshot] = try await snapshotsAndDumps(of: volume, at: name, in: scope.store)
+        let all: [ResticSnapshot] = try await snapshotsAndDumps(of: volume, at: name, scope)
             .filter { scope.principal.covers(stack: $0.stack) }
         let choice = SnapshotChoice(
             scope.store.snapshots(for: volume, among: all), of: "volume \(volume) at backup target \(name)")
@@ -63,7 +70,7 @@ struct SnapshotFinder: Sendable {
     /// All that the caller may see at a target, oldest first.
     func everything(at name: String, _ scope: VolumeScope) async throws(SwarmError) -> [ResticSnapshot] {
         let repository: ResticRepository = try repository(name, in: scope.store)
-        return try await Self.listings.pass(name) { () throws(SwarmError) in
+        return try await Self.pool(of: name).run(for: scope.principal.poolOwner) { () throws(SwarmError) in
             try await repository.snapshots(tagged: [[ResticSnapshot.ownTag]])
         }.filter { scope.principal.covers(stack: $0.stack) }
     }
@@ -91,11 +98,12 @@ struct SnapshotFinder: Sendable {
     ///
     /// The volume's node is asked for a directory, which this manager may not have, and if restic is missing here. It
     /// gets the secrets only of a target that the volume uses.
-    func snapshotsAndDumps(of volume: String, at name: String, in store: ObjectStore) async throws(SwarmError)
+    func snapshotsAndDumps(of volume: String, at name: String, _ scope: VolumeScope) async throws(SwarmError)
         -> [ResticSnapshot]
     {
+        let store: ObjectStore = scope.store
         let target = try store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self)
-        let query = Query(volume: volume, targetName: name, target: target, withDumps: true)
+        let query = Query(volume: volume, targetName: name, target: target, withDumps: true, caller: scope.principal)
         if target.isDirectory || ResticRepository.installedProgram == nil, let node = store.volumes[volume]?.node,
             store.nodes[node] != nil, !store.isNodeDown(node),
             Self.targets(usedBy: volume, in: store).contains(where: { $0.lowercased() == name.lowercased() }),
@@ -110,13 +118,22 @@ struct SnapshotFinder: Sendable {
         _ query: Query, _ context: NodeContext, limit: Int = maximumSnapshots
     ) async throws(SwarmError) -> [ResticSnapshot] {
         let repository: ResticRepository = try context.repository(query.targetName, query.target)
-        return try await listings.pass(query.targetName) { () throws(SwarmError) in
+        let owner: PoolOwner = query.caller?.poolOwner ?? .noStack
+        return try await pool(of: query.targetName).run(for: owner) { () throws(SwarmError) in
             let all: [ResticSnapshot] = try await repository.snapshots(
                 tagged: [ResticSnapshot.tags(volume: query.volume)]
                     + (query.withDumps == true ? [ResticSnapshot.dumpTags] : []))
             let own: [ResticSnapshot] = all.filter { $0.volume == query.volume }.suffix(limit)
             let others: [ResticSnapshot] = all.filter { $0.volume != query.volume }.suffix(limit)
             return (own + others).sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+        }
+    }
+
+    private static func pool(of target: String) -> AsyncPool {
+        pools.withLock { pools in
+            let pool: AsyncPool = pools[target] ?? AsyncPool(limits)
+            pools[target] = pool
+            return pool
         }
     }
 

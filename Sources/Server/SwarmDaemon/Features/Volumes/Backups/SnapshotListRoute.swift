@@ -16,12 +16,12 @@ enum SnapshotListRoute {
             let unknown = SwarmError(.notFound, "no such volume: \(volume)")
             if let record, !principal.covers(stack: record.stack) { throw unknown }
             let target: String = try SnapshotFinder.targetName(request.value("target"), for: volume, in: store)
+            let scope = VolumeScope(principal, store)
             var (snapshots, failure): ([ResticSnapshot], SwarmError?) = ([], nil)
             do throws(SwarmError) {
-                snapshots = try await SnapshotFinder(api).snapshotsAndDumps(of: volume, at: target, in: store)
+                snapshots = try await SnapshotFinder(api).snapshotsAndDumps(of: volume, at: target, scope)
             } catch { failure = error }
             snapshots = store.snapshots(for: volume, among: snapshots.filter { principal.covers(stack: $0.stack) })
-            let scope = VolumeScope(principal, store)
             var results: [BackupResult] = record?.backups ?? []
             if failure == nil, principal.stacks == nil, store.volumes.activeOperation(on: volume) == nil,
                 let last = results.lastIndex(where: { $0.error == nil }), let id = results[last].snapshot,

@@ -23,14 +23,13 @@ final class VolumeBackupRunner: Sendable {
     /// A backup of more bytes checks its target during the first pass. For a small one, that costs more than it saves.
     private static let earlyCheckBytes: Int64 = 1 << 30
 
+    let pools = VolumePools()
     private let context: NodeContext
     private let runtime: ContainerdRuntimeService
     private let finalPass: FinalPass
     private let stagingDirectory: String
     private let room: VolumeRoom
     private let trial: ImageTrial
-    private let turns = Turnstile(limit: 2)
-    private let verifications = Turnstile(limit: 1)
     /// By operation: a cancelled phase may still be ending when its directory is wanted again.
     private let directories = Turnstile(limit: 1)
     private let working = Mutex<Set<ObjectID>>([])
@@ -71,9 +70,8 @@ final class VolumeBackupRunner: Sendable {
                 if await !staging.isComplete { try await finish(staging, direct, pause: nil) }
                 return VolumeStepResult()
             }
-            progress(VolumeProgress("waiting"))
-            // An upload has a line of its own, because a backup in its first phase may be waiting for its room.
-            return try await turns.pass(job.operation.phase.rawValue) { () throws(SwarmError) in
+            let pool: AsyncPool = job.operation.phase == .preparing ? pools.backups : pools.uploads
+            return try await pool.run(job.operation, progress) { [self] () throws(SwarmError) in
                 if settings.mode == .command { return try await upload.dump(sources, runtime) }
                 if job.operation.phase == .preparing {
                     if let direct { try await direct.firstPass() } else { try await firstPass(staging, upload) }
@@ -86,11 +84,10 @@ final class VolumeBackupRunner: Sendable {
         }
     }
 
-    /// One runs at a time. Its scratch volumes are gone when it returns.
+    /// Its scratch volumes are gone when it returns.
     func verify(_ job: VolumeJob, progress: @escaping Progress) async throws(SwarmError) -> VolumeStepResult {
         let repository: ResticRepository = try repository(job.operation.restore?.target ?? "", job)
-        progress(VolumeProgress("waiting"))
-        return try await verifications.pass("") { () throws(SwarmError) in
+        return try await pools.verifications.run(job.operation, progress) { [self] () throws(SwarmError) in
             try await withStaging(of: job.operation.id) { directory throws(SwarmError) in
                 // An earlier daemon may have left a part.
                 await remove(directory)
@@ -125,16 +122,14 @@ final class VolumeBackupRunner: Sendable {
         progress(VolumeProgress("opening"))
         // restic writes beside the directory.
         let parent: String = String(directory[..<(directory.lastIndex(of: "/") ?? directory.endIndex)])
-        try await turns.pass("restore") { () throws(SwarmError) in
-            let choice = SnapshotChoice(
-                try await repository.snapshots(ofVolume: restore.volume),
-                of: "volume \(restore.volume) at backup target \(target)")
-            try await repository.restore(
-                choice.snapshot(beginningWith: restore.snapshot ?? ""), into: directory,
-                reserve: { bytes throws(SwarmError) in
-                    try await room.reserve(TreeSize(bytes: bytes), in: parent, for: job.operation, progress)
-                }, progress: progress)
-        }
+        let choice = SnapshotChoice(
+            try await repository.snapshots(ofVolume: restore.volume),
+            of: "volume \(restore.volume) at backup target \(target)")
+        try await repository.restore(
+            choice.snapshot(beginningWith: restore.snapshot ?? ""), into: directory,
+            reserve: { bytes throws(SwarmError) in
+                try await room.reserve(TreeSize(bytes: bytes), in: parent, for: job.operation, progress)
+            }, progress: progress)
     }
 
     private func repository(_ name: String, _ job: VolumeJob) throws(SwarmError) -> ResticRepository {
