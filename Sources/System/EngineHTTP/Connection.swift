@@ -162,7 +162,7 @@ struct Connection: Sendable {
         guard case .bytes(let bytes) = response.body else { return (response, nil) }
         do { return (response, try client.willSend(bytes.readableBytes)) } catch {
             let outcome = "the request ended with status \(response.status.code), but its response was dropped"
-            return (.error(.tooManyRequests, "\(outcome): \(error.message)"), nil)
+            return (.error(.serviceUnavailable, "\(outcome): \(error.message)"), nil)
         }
     }
 

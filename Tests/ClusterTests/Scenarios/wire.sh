@@ -6,8 +6,10 @@ docker network create -d overlay --attachable app >/dev/null
 docker service create -d --name web --network app -p 8080:80 busybox:latest sh -c 'echo hello; exec sleep 1000' >/dev/null 2>&1
 eventually 20 "web" runs web 1
 docker run -d --name solo busybox:latest sleep 1000 >/dev/null
-timeout 120 python3 - "$CLUSTER_DIR/n1/swarmd.sock" <<'WIRE' || fail "the wire"
-import ipaddress, json, re, socket, struct, sys, threading
+crowding=$(ctl token create -q --role deployer --stack crowd wire-crowd)
+other=$(ctl token create -q --role deployer --stack other wire-other)
+timeout 120 python3 - "$CLUSTER_DIR/n1/swarmd.sock" "$crowding" "$other" <<'WIRE' || fail "the wire"
+import ipaddress, json, re, select, socket, struct, sys, threading
 path = sys.argv[1]
 
 def connect():
@@ -192,4 +194,23 @@ stream = peer.makefile("rb")
 is_("the word to go on", (b"HTTP/1.1 100 Continue\r\n", b"\r\n"), (stream.readline(), stream.readline()))
 peer.sendall(body)
 is_("what follows it", "HTTP/1.1 201 Created", head_of(stream)[0])
+
+# One stack leaves more requests unfinished than its share, and another stack's body is still read.
+def post(token, length, body):
+    peer = connect()
+    peer.sendall(b"POST /swarmd/admission/review HTTP/1.1\r\nHost: d\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s" % (token.encode(), length, body))
+    return peer
+def status_of(peer):
+    return head_of(peer.makefile("rb"))[0][9:12]
+crowd = [post(sys.argv[2], 8 << 20, b"{") for _ in range(513)]
+waiting = select.poll()
+for peer in crowd:
+    waiting.register(peer, select.POLLIN)
+answered = [descriptor for descriptor, _ in waiting.poll(20000)]
+is_("beyond a stack's share", ["503"], [status_of(peer) for peer in crowd if peer.fileno() in answered])
+is_("another stack", "200", status_of(post(sys.argv[3], 100000, b"{}".ljust(100000))))
+body = b'{"Services":[' + b"{}," * 30000 + b"{}]}"
+is_("many tiny values", "413", status_of(post(sys.argv[3], len(body), body)))
+is_("a stranger's unfinished body", "401", status_of(post("wrong", 1000, b"{")))
 WIRE
+ctl token rm wire-crowd wire-other >/dev/null

@@ -34,5 +34,5 @@ package final class RequestBudget: Sendable {
 
 extension APIError {
     /// For a caller that has got no place in a pool.
-    init(crowded error: SwarmError) { self.init(.tooManyRequests, error.message) }
+    init(crowded error: SwarmError) { self.init(.serviceUnavailable, error.message) }
 }
