@@ -109,7 +109,8 @@ package struct AdmissionCheck {
             found += [image, LogSizeCheck.violation(of: spec, replacing: old)].compactMap(\.self)
             found += PortOwnership.violations(of: spec, rule, in: store)
         }
-        found += CeilingCheck(policy: policy, store: store).violations(of: spec, isCallerLimited: isLimited)
+        found += CeilingCheck(policy: policy, store: store).violations(of: spec)
+        found += PriorityCheck(store: store, isCallerLimited: isLimited).violations(of: spec, replacing: old)
         found += QuotaResource.allCases.filter { $0.quota(in: policy) != nil }.compactMap { $0.missingLimit(in: spec) }
         let isScaleDown = !found.isEmpty && old.map { Self.isScaleDown(from: $0, to: spec) } == true
         for violation in found {

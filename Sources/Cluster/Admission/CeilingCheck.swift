@@ -2,19 +2,13 @@ import Store
 import SwarmCore
 import SwarmModel
 
-/// Holds a service to the network lists and the highest priority of its stack's policy.
+/// Holds a service to the network lists of its stack's policy.
 struct CeilingCheck {
     let policy: EffectivePolicy
     let store: ObjectStore
 
-    func violations(of spec: ServiceSpec, isCallerLimited: Bool) -> [Violation] {
+    func violations(of spec: ServiceSpec) -> [Violation] {
         var found: [Violation] = []
-        if let limit = policy.maxPriority ?? (isCallerLimited ? 0 : nil), spec.options.placementPriority > limit {
-            found.append(
-                Violation(
-                    .priority, "has a priority above \(limit)",
-                    "lower placement.priority, or ask an admin for `policy set --max-priority`"))
-        }
         guard policy.allowTo != nil || policy.allowFrom != nil else { return found }
         if let network = store.unfilteredNetwork(among: spec.allAttachments.compactMap(\.target)) {
             let lists: [(AdmissionRule, String, String?)] = [

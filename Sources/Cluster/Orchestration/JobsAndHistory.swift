@@ -46,7 +46,8 @@ extension Workspace {
                 }
                 // A task that waited for a move which then failed has not run.
                 let isLost =
-                    last.isAbandoned == true && last.spec.restartCondition != "none" || last.isPreempted
+                    last.isAbandoned == true && last.spec.restartCondition != "none"
+                    || last.isPreempted && !service.spec.isOneOff
                     || last.volumeWait == .arriving && !last.isCurrent && !last.hasFailed
                 guard isLost || RestartDecision.shouldRestart(last, in: slot, spec: service.spec) else { continue }
                 requestStop(last, for: .ended)

@@ -1,3 +1,4 @@
+import Admission
 import Store
 import SwarmCore
 import SwarmModel
@@ -5,9 +6,13 @@ import SwarmModel
 /// What the job of `service run` needs beyond other jobs.
 extension Workspace {
     /// Gives the job its service's present lists, protections and quarantine, because it has that service's secrets,
-    /// rights and data.
+    /// rights and data. It has that service's priority too, as far as any caller of the stack may use it.
     func followParent(_ job: inout Service) {
-        guard let parent = store.parent(of: job.spec) else { return }
+        let parent: Service? = store.parent(of: job.spec)
+        let limit: Int = PolicySet(store).policy(of: job.spec.labels?[StackLabel.namespace]).maxPriority ?? 0
+        let priority: Int = min(store.priority(of: parent?.spec ?? job.spec), limit)
+        job.spec.labels?[TaskPriority.label] = priority == 0 ? nil : String(priority)
+        guard let parent else { return }
         let fence: String = ServiceOptionTable.prefix + "fence.after"
         for label in [AllowRule.label, EgressRule.label, SingleWriterOption.label, fence] {
             job.spec.labels?[label] = parent.spec.labels?[label]

@@ -89,7 +89,7 @@ package struct Scheduler {
             guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
             let choice = choose(for: &task, &placer, by: ledger)
             if case .waits = choice.decision, !hasLookedForRoom || task.nodeID != nil {
-                guard task.priority == 0 else { return false }
+                guard draft.store.priority(of: task) == 0 else { return false }
                 hasLookedForRoom = true
                 if task.reservesRoom,
                     !placer.fullNodes(for: task, boundTo: nil, after: choice.predecessors, ledger, locations)

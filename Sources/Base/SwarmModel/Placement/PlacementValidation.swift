@@ -63,7 +63,7 @@ package enum PlacementValidation {
         var found: [String] = []
         if spec.isGlobal {
             found += options.differingRows(from: ServiceOptions(labels: nil))
-                .filter { $0.key.hasPrefix("placement.") || $0.key == "rebalance" }
+                .filter { $0.key.hasPrefix("placement.") && $0.label != TaskPriority.label || $0.key == "rebalance" }
                 .map {
                     "\($0.label) cannot be used: a global service has a task on each eligible node. Remove the label, "
                         + "and choose the nodes with constraints"

@@ -16,6 +16,10 @@ struct FairPlacement {
     private var serviceRoom: NodeLedger
     /// Also without the room that is held while jobs finish, or small jobs would keep a large task out for ever.
     private var jobRoom: NodeLedger
+    /// By stack: room that is held while its own jobs finish. It can prolong those, so this binds no other stack.
+    private var ownHolds: [String: [(task: SwarmTask, position: Int)]] = [:]
+    /// The last task for which room was closed to other stacks, until the queue has counted it.
+    private var newHold: SwarmTask?
     private var search: RoomSearch?
     /// By service, or by service and node for tasks that are bound to one.
     private var searchesLeft: [[ObjectID?]: Int] = [:]
@@ -28,33 +32,21 @@ struct FairPlacement {
 
     /// It ends when the draft is full, because the tasks that are in it already would pass the others.
     mutating func place(_ tasks: [ObjectID], weight: (String) -> Int) -> StoreDraft {
-        let store: ObjectStore = scheduler.draft.store
-        var (placed, first): ([ObjectID: SwarmTask], [(turn: Int, id: ObjectID)]) = ([:], [])
-        for id in tasks { store.tasks.visit(id) { if let turn = precedence(of: $0) { first.append((turn, id)) } } }
-        for (_, id) in first.sorted(by: { $0.turn < $1.turn }) where !scheduler.draft.isFull {
-            placed[id] = place(id, isEarly: true)
+        var queue: TaskQueue = TaskQueue(tasks, in: scheduler.draft.store, weight: weight)
+        var placed: Set<ObjectID> = []
+        for id in queue.early where !scheduler.draft.isFull {
+            guard let task = place(id, isEarly: true) else { continue }
+            placed.insert(id)
+            queue.notePlacement(of: task)
         }
-        var queue: TaskQueue = TaskQueue(tasks.filter { placed[$0] == nil }, in: store, weight: weight)
-        for task in first.compactMap({ placed[$0.id] }) { queue.notePlacement(of: task) }
         var priority: Int?
         while !scheduler.draft.isFull, let entry = queue.next() {
             if exchange(&priority, with: entry.priority) != entry.priority { serviceRoom = jobRoom }
+            guard !placed.contains(entry.id) else { continue }
             if let task = place(entry.id, isEarly: false) { queue.notePlacement(of: task) }
+            if let task = newHold.take() { queue.noteHold(for: task) }
         }
         return scheduler.draft
-    }
-
-    /// Tasks that have one possible node go before the queue. So do those that continue a service, whose restart or
-    /// update must not cost it its room.
-    private func precedence(of task: SwarmTask) -> Int? {
-        if task.options.placementSticky || TaskVolumes(of: task, in: scheduler.draft.store)?.owner != nil {
-            return .min
-        }
-        guard task.jobIteration == nil else { return nil }
-        let isProtected: Bool = TaskPriority.protection(task.spec, task.options, isJob: false) != nil
-        guard task.priority >= 0 || isProtected else { return nil }
-        if task.volumeNode != nil { return .min }
-        return task.startAfter != nil || task.replacement != nil ? -task.priority : nil
     }
 
     /// Returns the task if it has got a node. An early one that has not tries again in its turn.
@@ -76,7 +68,15 @@ struct FairPlacement {
         return task
     }
 
-    private func room(for task: SwarmTask) -> NodeLedger { task.jobIteration == nil ? serviceRoom : jobRoom }
+    private func room(for task: SwarmTask) -> NodeLedger {
+        let isJob: Bool = task.jobIteration != nil
+        var ledger: NodeLedger = isJob ? jobRoom : serviceRoom
+        for hold in ownHolds[task.stack] ?? []
+        where isJob || hold.task.ownPriority > scheduler.draft.store.priority(of: task) {
+            ledger.hold(for: hold.task, at: hold.position)
+        }
+        return ledger
+    }
 
     /// Returns what the task waits for, if the queue knows more than the filters.
     private mutating func makeRoom(
@@ -111,15 +111,29 @@ struct FairPlacement {
         let full = placer.fullNodes(for: task, boundTo: node, after: predecessors, ledger, scheduler.locations)
         guard !full.positions.isEmpty else { return nil }
         search = search ?? RoomSearch(in: scheduler.draft.store, scheduler.ledger)
-        let found: RoomSearch.Room? = search?.room(for: task, on: full.positions, ledger, fits: full.fits) {
-            preemptor?.allowed(among: $0, in: scheduler.draft) ?? []
+        // It could not start without the services of its `placement.with`.
+        let needed: Set<String> = scheduler.locations.graph.group(of: task.serviceName?.lowercased() ?? "")
+        let draft: StoreDraft = scheduler.draft
+        let found: RoomSearch.Room? = search?.room(for: task, on: full.positions, ledger, fits: full.fits) { tasks in
+            let others: [SwarmTask] = tasks.filter {
+                needed.count == 1 || !needed.contains(draft.store.main(of: $0).serviceName?.lowercased() ?? "")
+            }
+            return preemptor?.allowed(among: others, in: draft) ?? []
         }
         // Unless the task would really start, its victims would return and be preempted again.
         guard let found, accepts(task, placer, by: room(for: task).without(found.leaving)) else { return nil }
         for victim in found.victims {
             preemptor?.preempt(victim, for: task.id, in: &scheduler.draft)
-            search?.update(scheduler.draft.store.tasks[victim.id] ?? victim, at: found.position)
+            for id in [victim.id, victim.partnerID].compactMap(\.self) {
+                if let stopped = scheduler.draft.store.tasks[id] { search?.update(stopped, at: found.position) }
+            }
         }
+        // A priority above 0 is an admin's grant, which holds against other stacks.
+        if found.awaitsOwnJob, task.ownPriority <= 0 {
+            ownHolds[task.stack, default: []].append((task, found.position))
+            return found
+        }
+        if found.jobs > 0 { newHold = task }
         jobRoom.hold(for: task, at: found.position)
         if found.isPreempted {
             serviceRoom.hold(for: task, at: found.position)

@@ -12,27 +12,29 @@ struct RoomSearch {
         let victims: [SwarmTask]
         /// How many of them are jobs that have to finish.
         let jobs: Int
+        /// Whether it needs the end of a task that can take long to stop.
+        var isSlow: Bool = false
+        /// Whether it needs the end of a job of the task's own stack.
+        var awaitsOwnJob: Bool = false
 
         var isPreempted: Bool { jobs == 0 && (!victims.isEmpty || leaving.contains(where: \.isPreempted)) }
-
-        fileprivate var cost: (Int, Int, Int, Int) {
-            (jobs, victims.count, victims.map(\.priority).max() ?? .min, position)
-        }
     }
 
+    private let store: ObjectStore
     /// By node: the tasks that are stopping, will finish, or have a negative priority. Those to spare come first.
     private var candidates: [Int: [SwarmTask]] = [:]
 
     init(in store: ObjectStore, _ ledger: NodeLedger) {
+        self.store = store
         let relevant: Int = store.services.count { $0.spec.isJob || $0.spec.labels?[TaskPriority.label] != nil }
         for (position, node) in ledger.nodes.enumerated() where relevant > 0 && ledger.isAvailable[position] {
             store.forEachTask(onNode: node.id) { task in
                 guard task.holdsResources, task.quarantine == nil, task.reservesRoom,
-                    !task.takesRoom || task.jobIteration != nil || task.priority < 0
+                    !task.takesRoom || task.jobIteration != nil || store.priority(of: task) < 0
                 else { return }
                 candidates[position, default: []].append(task)
             }
-            candidates[position]?.sort { $0.sparingOrder < $1.sparingOrder }
+            candidates[position]?.sort { $0.sparingOrder(in: store) < $1.sparingOrder(in: store) }
         }
     }
 
@@ -43,7 +45,7 @@ struct RoomSearch {
         allowed: ([SwarmTask]) -> [SwarmTask]
     ) -> Room? {
         var (ledger, best): (NodeLedger, Room?) = (ledger, nil)
-        let priority: Int = task.priority
+        let priority: Int = store.priority(of: task)
         for position in nodes {
             guard let all = candidates[position] else { continue }
             /// The part of `tasks` that must leave beside `others`; nil if all of them are not enough.
@@ -51,21 +53,42 @@ struct RoomSearch {
                 ledger.fewest(of: tasks, beside: others, at: position) { fits(position, $0) }
             }
             let stopping: [SwarmTask] = all.filter { !$0.takesRoom }
-            let lower: [SwarmTask] = allowed(all.filter { $0.takesRoom && $0.yields(to: priority, of: task.serviceID) })
+            let lower: [SwarmTask] = allowed(all.filter { $0.takesRoom && yields($0, to: task, priority) })
             let jobs: [SwarmTask] = all.filter {
-                $0.takesRoom && $0.jobIteration != nil && !$0.yields(to: priority, of: task.serviceID)
+                $0.takesRoom && $0.jobIteration != nil && !yields($0, to: task, priority)
             }
+            let quick: [SwarmTask] = stopping.filter { !store.main(of: $0).stopsSlowly }
             let room: Room
-            if let victims = needed(lower, beside: stopping) {
-                room = Room(position: position, leaving: stopping + victims, victims: victims, jobs: 0)
+            if let victims = needed(lower.filter { !store.main(of: $0).stopsSlowly }, beside: quick) {
+                room = Room(position: position, leaving: quick + victims, victims: victims, jobs: 0)
+            } else if let victims = needed(lower, beside: stopping) {
+                room = Room(position: position, leaving: stopping + victims, victims: victims, jobs: 0, isSlow: true)
             } else if let awaited = needed(jobs, beside: stopping + lower) {
-                room = Room(position: position, leaving: stopping + lower + awaited, victims: [], jobs: awaited.count)
+                let others: [SwarmTask] = jobs.filter { $0.stack != task.stack }
+                room = Room(
+                    position: position, leaving: stopping + lower + awaited, victims: [], jobs: awaited.count,
+                    awaitsOwnJob: others.count < jobs.count && needed(others, beside: stopping + lower) == nil)
             } else {
                 continue
             }
-            if best.map({ room.cost < $0.cost }) ?? true { best = room }
+            if best.map({ cost(of: room) < cost(of: $0) }) ?? true { best = room }
         }
         return best
+    }
+
+    private func cost(of room: Room) -> (Int, Int, Int, Int, Int) {
+        let highest: Int = room.victims.map { store.priority(of: $0) }.max() ?? .min
+        return (room.jobs, room.isSlow ? 1 : 0, room.victims.count, highest, room.position)
+    }
+
+    /// A sidecar yields if its partner does. A one-off command's claims bind no data to it.
+    private func yields(_ candidate: SwarmTask, to other: SwarmTask, _ priority: Int) -> Bool {
+        let task: SwarmTask = store.main(of: candidate)
+        let isJob: Bool = task.jobIteration != nil
+        return task.ownPriority < min(priority, 0) && task.serviceID != other.serviceID
+            && (task.volumeClaims == nil || task.options.runOf != nil)
+            && TaskPriority.protection(task.spec, task.options, isJob: isJob) == nil
+            && (isJob || task.sidecars?.contains { $0.hasLocalVolume && $0.writesStorage } != true)
     }
 
     /// The task has been told to stop.
@@ -76,13 +99,7 @@ struct RoomSearch {
 
 extension SwarmTask {
     /// Sparing the small tasks first leaves few victims. Of equal ones, the newest loses the least work.
-    fileprivate var sparingOrder: (Int, Int64, Int64, Timestamp, ObjectID) {
-        (-priority, bookedResources?.memoryBytes ?? 0, bookedResources?.nanoCPUs ?? 0, createdAt, id)
-    }
-
-    fileprivate func yields(to other: Int, of service: ObjectID?) -> Bool {
-        priority < min(other, 0) && serviceID != service && volumeClaims == nil && isCanary != true && !isReplacing
-            && TaskPriority.protection(spec, options, isJob: jobIteration != nil) == nil
-            && (jobIteration != nil || sidecars?.contains { $0.hasLocalVolume && $0.writesStorage } != true)
+    fileprivate func sparingOrder(in store: ObjectStore) -> (Int, Int64, Int64, Timestamp, ObjectID) {
+        (-store.priority(of: self), bookedResources?.memoryBytes ?? 0, bookedResources?.nanoCPUs ?? 0, createdAt, id)
     }
 }

@@ -52,6 +52,10 @@ package struct StackShares {
         Self.add(held, to: &reserved[stack, default: [:]])
     }
 
+    mutating func hold(for task: SwarmTask) {
+        Self.add(task.bookedResources ?? Resources(), to: &reserved[task.stack, default: [:]])
+    }
+
     private static func add(_ resources: Resources, to sums: inout [Resource: Double]) {
         sums[.cpu, default: 0] += Double(resources.nanoCPUs ?? 0)
         sums[.memory, default: 0] += Double(resources.memoryBytes ?? 0)

@@ -2,17 +2,23 @@ package import Store
 import SwarmCore
 package import SwarmModel
 
-/// The order of tasks that compete for room: by priority, then by their stack's share, then by age.
+/// The order of tasks that compete for room: by priority, then by their stack's share, then by age. A ``Precedence``
+/// lets some go earlier.
 package struct TaskQueue {
     package struct Entry {
         package let id: ObjectID
         package let service: ObjectID
         package let stack: String
         package let priority: Int
-        fileprivate let createdAt: Timestamp
+        package let precedence: Precedence
+        let isBound: Bool
+
+        fileprivate var level: Int { priority * 2 + (precedence == .firstInPriority ? 1 : 0) }
     }
 
     package private(set) var shares: StackShares
+    /// The tasks that try before the queue, in their order. They are in the queue too.
+    let early: [ObjectID]
     /// The lowest priority first. Each has the tasks by stack, the next one last.
     private var levels: [[String: [Entry]]]
     /// The stack of the last task, while no share has changed.
@@ -20,17 +26,18 @@ package struct TaskQueue {
 
     /// Tasks of the same age keep their order.
     package init(_ tasks: [ObjectID], in store: ObjectStore, weight: (String) -> Int) {
-        var entries: [Entry] = []
-        for id in tasks {
-            store.tasks.visit(id) {
-                entries.append(
-                    Entry(
-                        id: id, service: $0.serviceID ?? "", stack: $0.stack, priority: $0.priority,
-                        createdAt: $0.createdAt))
-            }
+        var rule: PrecedenceRule = PrecedenceRule(store)
+        let waiting: [SwarmTask] = tasks.compactMap { store.tasks[$0] }.sorted { $0.createdAt < $1.createdAt }
+        var entries: [Entry] = waiting.map { task in
+            let (precedence, isBound): (Precedence, Bool) = rule.precedence(of: task)
+            return Entry(
+                id: task.id, service: task.serviceID ?? "", stack: task.stack, priority: store.priority(of: task),
+                precedence: precedence, isBound: isBound)
         }
-        entries.sort { $0.createdAt < $1.createdAt }
-        levels = Dictionary(grouping: entries.reversed(), by: \.priority).sorted { $0.key < $1.key }
+        entries.sort { $0.precedence < $1.precedence }
+        let keeping: [Entry] = entries.filter { $0.precedence == .keepsRoom }
+        early = keeping.sorted { ($0.isBound ? 1 : 0, $0.priority) > ($1.isBound ? 1 : 0, $1.priority) }.map(\.id)
+        levels = Dictionary(grouping: entries.reversed(), by: \.level).sorted { $0.key < $1.key }
             .map { Dictionary(grouping: $0.value, by: \.stack) }
         let stacks: Set<String> = Set(entries.map(\.stack))
         shares = StackShares(of: stacks.count > 1 ? stacks : [], in: store, weight: weight)
@@ -49,6 +56,12 @@ package struct TaskQueue {
 
     mutating func notePlacement(of task: SwarmTask) {
         shares.add(task)
+        current = nil
+    }
+
+    /// Room that is closed to other stacks counts like room that is taken.
+    mutating func noteHold(for task: SwarmTask) {
+        shares.hold(for: task)
         current = nil
     }
 }

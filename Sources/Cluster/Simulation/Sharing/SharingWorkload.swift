@@ -5,6 +5,7 @@ import SwarmModel
 import SwarmNode
 
 /// Three stacks whose services and jobs ask for more memory than the nodes have, with priorities and egress lists.
+/// Some are global.
 struct SharingWorkload: Workload {
     private static let stacks: [String] = ["red", "green", "blue"]
     static let secret: String = "password"
@@ -29,7 +30,8 @@ struct SharingWorkload: Workload {
         guard let secret = store.secrets.named(Self.secret) else {
             return try world.ask(manager, .other, Self.secretCreation)
         }
-        let spec: ServiceSpec = Self.spec(world.pick(["web", "job", "job"]), of: stack, secret: secret.id, &world)
+        let kind: String = world.pick(["web", "web", "job", "job", "job", "agent"])
+        let spec: ServiceSpec = Self.spec(kind, of: stack, secret: secret.id, &world)
         guard let service = store.services.named(spec.name) else {
             return try world.ask(manager, .other, .createService(spec, registryAuth: nil))
         }
@@ -42,6 +44,7 @@ struct SharingWorkload: Workload {
             var policy: StackPolicy = StackPolicy()
             (policy.weight, policy.allowTo) = (world.pick([1, 3]), world.pick([nil, "10.0.0.0/8,internet"]))
             policy.allowFrom = world.pick([nil, "./*"])
+            policy.maxPriority = world.pick([nil, nil, -5])
             guard let new = try? CustomResourceSpec(name: stack, policy) else { throw Violation(text: "bad policy") }
             let old: CustomResource? = store.resource(ofKind: StackPolicy.kind, named: stack)
             let change: ResourceRequest = old.map { .remove(kind: StackPolicy.kind, id: $0.id) } ?? .create(new)
@@ -98,15 +101,20 @@ struct SharingWorkload: Workload {
         if kind == "web" {
             spec.mode.replicated = ReplicatedMode(replicas: world.pick([1, 2, 4]))
             spec.updateConfig = UpdateConfig(monitor: 500_000_000, order: world.pick(["stop-first", "start-first"]))
+        } else if kind == "agent" {
+            spec.mode.global = GlobalMode()
+        } else if world.chance(200) {
+            spec.mode.globalJob = GlobalMode()
         } else {
             spec.mode.replicatedJob = ReplicatedJobMode(maxConcurrent: 4, totalCompletions: world.pick([6, 12]))
         }
+        if spec.isGlobal { spec[option: "placement.strategy"] = nil }
         spec.taskTemplate.containerSpec = ContainerSpec(image: "busybox:\(world.below(2))")
         spec.taskTemplate.containerSpec?.secrets = [reference(to: id)]
         spec.taskTemplate.restartPolicy = RestartPolicy(condition: "any", delay: 500_000_000)
         spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "front")]
-        spec.taskTemplate.resources = ResourceRequirements(
-            reservations: Resources(memoryBytes: world.pick([2 << 30, 4 << 30, 4 << 30, 8 << 30])))
+        let sizes: [Int64] = kind == "agent" ? [2 << 30] : [2 << 30, 4 << 30, 4 << 30, 8 << 30]
+        spec.taskTemplate.resources = ResourceRequirements(reservations: Resources(memoryBytes: world.pick(sizes)))
         return spec
     }
 }

@@ -59,6 +59,8 @@ struct RequestAdmission {
             switch action {
             case .update(.service(var service)) where returning != nil:
                 let old: Service? = store.services[service.id]
+                let priorities = PriorityCheck(store: store, isCallerLimited: principal.stacks != nil)
+                if let old { outcome.warn(priorities.limitReturn(of: &service.spec, from: old.spec)) }
                 if returning?.needsRoom == true { _ = try enforce(check.quotaVerdict(on: service, replacing: old)) }
                 _ = try enforce(check.routeVerdict(on: service.spec, replacing: old?.spec))
                 let verdict: Verdict = check.verdict(on: service, replacing: old)

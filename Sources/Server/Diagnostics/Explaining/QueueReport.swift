@@ -38,6 +38,10 @@ struct QueueReport {
         var (reason, numbers): (String, String) = ("it has waited longer", "")
         if other.priority > own.priority {
             (reason, numbers) = ("its priority is higher", " (\(other.priority) against \(own.priority))")
+        } else if other.precedence == .firstInPriority, own.precedence != .firstInPriority {
+            reason = "it is a global service, or is being updated"
+        } else if other.stack == own.stack, other.precedence < own.precedence {
+            reason = "it has one possible node, or had its room before"
         } else if other.stack != own.stack {
             let isSmaller: Bool = shares.rank(of: other.stack).0 < shares.rank(of: own.stack).0
             reason = isSmaller ? "its stack has a smaller share" : "the shares are equal, and it is its stack's turn"
