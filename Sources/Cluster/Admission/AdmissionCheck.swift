@@ -90,18 +90,19 @@ package struct AdmissionCheck {
         guard verdict.refusals.isEmpty || !isLimited else { return verdict }
         let stack = stackName(in: spec.labels)
         let policy = policies.policy(of: stack)
-        var found = grantViolation(spec.options).map { [$0] } ?? []
+        var found = grantViolation(spec.options, stack: stack).map { [$0] } ?? []
         if isLimited || policy.level != nil {
             let isolation = IsolationCheck(store: store, known: known, rule: OwnershipRule(stack: stack, in: store))
             if isLimited, old == nil, let violation = isolation.violation(ofName: spec.name) { found.append(violation) }
+            let judged: ServiceSpec = TunnelCheck(store: store, principal: principal).remainder(of: spec) ?? spec
             // A sidecar joins its partner's networks, which an admin may have chosen.
-            var joined: ServiceSpec = spec
+            var joined: ServiceSpec = judged
             if let partner = store.partner(of: spec) { joined.taskTemplate.networks = partner.spec.attachments }
-            found += LevelCheck.violations(of: spec, at: .restricted) + isolation.violations(of: joined)
+            found += LevelCheck.violations(of: judged, at: .restricted) + isolation.violations(of: joined)
             found += RuntimeCheck(store: store).violations(of: spec, policy: policy, stack: stack)
             found += RouteCheck(store: store, known: known, owners: routes, stack: stack, isCallerLimited: isLimited)
                 .violations(of: spec, replacing: old)
-            found += DeviceCheck.violations(of: spec, in: store)
+            found += DeviceCheck.violations(of: judged, in: store)
         }
         if isLimited, let stack {
             let (rule, stored) = (OwnershipRule(stack: stack, in: store), store.services.named(spec.name))
@@ -129,7 +130,7 @@ package struct AdmissionCheck {
     }
 
     /// A spec's author runs code with the service's rights, so it makes no difference who first granted them.
-    private func grantViolation(_ options: ServiceOptions) -> Violation? {
+    private func grantViolation(_ options: ServiceOptions, stack: String?) -> Violation? {
         guard let role = options.apiRole else { return nil }
         guard role <= principal.role else {
             return Violation(
@@ -140,7 +141,7 @@ package struct AdmissionCheck {
         guard let own = principal.stacks, stacks.isEmpty || !stacks.allSatisfy(own.contains) else { return nil }
         return Violation(
             .apiGrant, "has API rights in more stacks than the caller",
-            "set \(ServiceOptionTable.prefix)api.stacks=\(own.joined(separator: ","))")
+            "set \(ServiceOptionTable.prefix)api.stacks=\(stack ?? "STACK")")
     }
 
     // MARK: Networks, secrets and configs

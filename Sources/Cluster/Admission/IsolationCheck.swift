@@ -20,7 +20,9 @@ struct IsolationCheck {
             guard let secret = store.secrets[reference.secretID]?.spec else { continue }
             // A stored source has all the variables of its stack, so no pattern in a policy shares it.
             if secret.labels?[StackLabel.source] == nil, mayUse(.secret, secret.name, secret.labels) { continue }
-            found.append(rule.refusal(.secret, reference.secretName))
+            var violation: Violation = rule.refusal(.secret, reference.secretName)
+            if secret.labels?[StackLabel.source] != nil { violation.remedy = "use another secret" }
+            found.append(violation)
         }
         for reference in container.configs ?? [] {
             guard let config = store.configs[reference.configID]?.spec, !mayUse(.config, config.name, config.labels)
@@ -99,9 +101,10 @@ struct IsolationCheck {
         let isOwn: Bool = isOwnName(name) && !hasOtherStacksData(name, for: spec)
         guard !rule.allows(.volume, name, heldBy: isOwn ? .own : .other) else { return nil }
         var violation = rule.refusal(.volume, source)
-        if let stack, !name.hasPrefix(stack + "_") {
-            violation.remedy = "begin its name with \(stack)_, or " + violation.remedy
-        }
+        // A pattern for a name that differs from task to task would match other volumes too.
+        let grant: PolicyRemedy? = .sharing(SharedKind.volume.rawValue, name, with: stack)
+        let prefix: String? = stack.flatMap { name.hasPrefix($0 + "_") ? nil : $0 + "_" }
+        violation.remedy = grant.advice(after: prefix.map { "begin its name with \($0)" } ?? "use another name")
         return violation
     }
 

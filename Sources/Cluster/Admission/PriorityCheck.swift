@@ -70,7 +70,8 @@ package struct PriorityCheck {
     }
 
     private func excess(of spec: ServiceSpec, partner: ServiceSpec?, over limit: Int) -> Violation {
-        let remedy: String = "to \(limit) or less, or ask an admin for `policy set --max-priority`"
+        let grant: PolicyRemedy = .raisingPriority(to: store.priority(of: spec), for: stackName(in: spec.labels))
+        let remedy: String = "to \(limit) or less, or " + grant.advice
         if let partner {
             return Violation(
                 .priority, "reserves room with the priority of \(partner.name), which is above \(limit)",

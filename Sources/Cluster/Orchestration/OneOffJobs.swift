@@ -17,6 +17,7 @@ extension Workspace {
         for label in [AllowRule.label, EgressRule.label, SingleWriterOption.label, fence] {
             job.spec.labels?[label] = parent.spec.labels?[label]
         }
+        job.editImposedRules { $0.limitsFailover = parent.imposedRules?.limitsFailover }
         if job.quarantine == nil || job.quarantine?.isInherited == true {
             job.quarantine = parent.quarantine?.inherited
         }

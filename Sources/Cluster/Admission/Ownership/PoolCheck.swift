@@ -19,7 +19,7 @@ struct PoolCheck {
             guard growth > 0 else { return nil }
             var share = PoolShare(of: unit, capacity: capacity)
             store.services.forEach { share.count(stored?($0) ?? demand($0), isOwn: isOwn($0.spec.labels)) }
-            return share.violation(adding: growth)
+            return share.violation(adding: growth, to: stack)
         }
         let found: [Violation?] = [
             check("services", SwarmLimit.services.maximum) { _ in 1 },
@@ -62,7 +62,8 @@ struct PoolCheck {
             addresses.count(pools.usage(of: network), isOwn: isOwn(network.spec.labels))
         }
         let growth = networks.reduce(0) { $0 + pools.usage(of: Network(id: "", spec: $1)) }
-        return [number.violation(adding: networks.count), addresses.violation(adding: growth)].compactMap(\.self)
+        return [number.violation(adding: networks.count, to: stack), addresses.violation(adding: growth, to: stack)]
+            .compactMap(\.self)
     }
 
     /// `after` is the usage with the new or changed secrets and configs.
@@ -71,7 +72,7 @@ struct PoolCheck {
         var share = PoolShare(of: "bytes of secrets and configs", capacity: SwarmLimit.fileBytes.maximum)
         share.count(own, isOwn: true)
         share.count(store.usage.fileBytes - own, isOwn: false)
-        return share.violation(adding: after.fileBytes(ofStack: stack) - own)
+        return share.violation(adding: after.fileBytes(ofStack: stack) - own, to: stack)
     }
 
     /// Records outlive their services. The stack also counts with those that its tasks have yet to get.
@@ -91,7 +92,7 @@ struct PoolCheck {
         var share = PoolShare(of: "tracked volumes", capacity: TrackedVolume.maximumCount)
         share.count(expected.count, isOwn: true)
         for volume in store.volumes.all { share.count(1, isOwn: volume.stack == stack) }
-        return share.violation(adding: growth)
+        return share.violation(adding: growth, to: stack)
     }
 
     private func trackableNames(of service: Service) -> Int {
@@ -143,7 +144,7 @@ struct PoolCheck {
             let (count, isOwn) = (held[service.id, default: 0] + virtualIPs, isOwn(service.spec.labels))
             share.count(isOwn ? max(count, demand(service)) : count, isOwn: isOwn)
         }
-        return share.violation(adding: growth)
+        return share.violation(adding: growth, to: stack)
     }
 
     private func growth(of changes: [Change], _ demand: (Service) -> Int) -> Int {

@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// One stack's part of something that all stacks draw from.
 ///
 /// A stack may hold half of what the others leave. So no stack can empty a pool, and no admin has to divide it.
@@ -12,11 +14,11 @@ struct PoolShare {
     mutating func count(_ amount: Int, isOwn: Bool) { if isOwn { own += amount } else { others += amount } }
 
     /// A stack that is above its share keeps what it has.
-    func violation(adding growth: Int) -> Violation? {
+    func violation(adding growth: Int, to stack: String?) -> Violation? {
         let share = (max(0, capacity - others) + 1) / 2
         guard growth > 0, own + growth > share else { return nil }
         return Violation(
             .poolShare, "would raise its stack's \(unit) to \(own + growth), above its share of \(share)",
-            "use fewer, or ask an admin for `swarmctl policy set --allow pool-share STACK`")
+            "use fewer, or \(PolicyRemedy.liftingPoolShares(for: stack).advice), which lifts its share of every pool")
     }
 }
