@@ -90,7 +90,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("ClusterSecurity", .adapter, ["LibCrypto"]),
         Module("EngineHTTP", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"], nio + [nioHTTP, nioSSL, logging]),
         Module("Telemetry", .adapter, [], [metrics]),
-        Module("CLinux", .c), Module("CBuildInfo", .c),
+        Module("CLinux", .c), Module("CBuildInfo", .c), Module("CCrashReport", .c),
         Module("CNetlink", .library), Module("CNFTables", .library), Module("COpenSSL", .library),
         Module("CSQLite", .library), Module("CZlib", .library),
     ],
@@ -166,7 +166,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
                 "Monitoring", "Dashboard", "VolumeEngines", "Edge",
             ],
             nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
-        Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CDashboard"], [logging]),
+        Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CCrashReport", "CDashboard"], [logging]),
     ],
     .client: [
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),

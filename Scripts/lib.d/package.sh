@@ -4,7 +4,9 @@
 package_files() {
   local tree=$1 name
   install -d -m 755 "$tree"{,/DEBIAN,/usr/bin,/lib/systemd/system,/etc/swarmd,/usr/share/doc/swarmd}
-  for name in swarmd swarmctl; do strip -o "$tree/usr/bin/$name" "$2/$name"; done
+  # The daemon's crash report takes the names of functions from the symbol table.
+  strip --strip-debug -o "$tree/usr/bin/swarmd" "$2/swarmd"
+  strip -o "$tree/usr/bin/swarmctl" "$2/swarmctl"
   for name in swarmd.service swarmd-shutdown.service; do
     sed 's|/usr/local/bin/|/usr/bin/|' "Scripts/$name" >"$tree/lib/systemd/system/$name"
   done

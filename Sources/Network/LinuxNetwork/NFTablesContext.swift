@@ -99,6 +99,8 @@ package final class NFTablesContext: Sendable {
         // A signal handler on this thread would not find the daemon's descriptors.
         var signals = sigset_t()
         unsafe sigfillset(&signals)
+        // Blocked, these would end the process without a crash report.
+        for fault in [SIGILL, SIGTRAP, SIGFPE, SIGBUS, SIGSEGV] { unsafe sigdelset(&signals, fault) }
         unsafe pthread_sigmask(SIG_BLOCK, &signals, nil)
         guard clinux_unshare_descriptors() == 0 else { throw systemError("give nftables a descriptor table") }
         if let namespace { try enterNetworkNamespace(namespace) }

@@ -1,4 +1,5 @@
 import CBuildInfo
+import CCrashReport
 import CLinux
 import ContainerdRuntime
 import Foundation  // all of it: see `selfContained` in Package.swift
@@ -8,6 +9,8 @@ import SwarmCore
 import SwarmDaemon
 import Telemetry
 
+let version: DaemonVersion = DaemonVersion(build: unsafe String(cString: build_info_commit()))
+unsafe crash_report_install(version.line)
 LeaseGuard.runIfInvoked(as: CommandLine.arguments.first ?? "")
 await Keeper.runIfInvoked(as: CommandLine.arguments.first ?? "")
 let arguments = Array(CommandLine.arguments.dropFirst())
@@ -15,7 +18,6 @@ if arguments.contains("--help") || arguments.contains("-h") {
     print(SettingsHelp.usage)
     exit(0)
 }
-let version: DaemonVersion = DaemonVersion(build: unsafe String(cString: build_info_commit()))
 if arguments == ["--version"] {
     print(version.line)
     exit(0)
