@@ -20,6 +20,10 @@ package struct DiskUsageTotal: Sendable, Codable {
             DiskUsageTotal(type: type, count: count, active: active, bytes: bytes, reclaimableBytes: free)
         }
         func size(_ value: JSONValue, _ key: String = "Size") -> Int64 { max(value[key]?.integer ?? 0, 0) }
+        // A sparse file can have any size.
+        func total(_ values: [JSONValue], _ key: String = "Size") -> Int64 {
+            values.reduce(0) { $0.saturatingAdd(size($1, key)) }
+        }
         let images = usage["Images"]?.elements ?? []
         let usedImages = images.filter { ($0["Containers"]?.integer ?? 0) > 0 }
         // Layers that images share count once.
@@ -30,9 +34,9 @@ package struct DiskUsageTotal: Sendable, Codable {
         let volumes = usage["Volumes"]?.elements ?? []
         let usedVolumes = volumes.filter { ($0["UsageData"]?["RefCount"]?.integer ?? 0) > 0 }
         func volumeBytes(_ volumes: [JSONValue]) -> Int64 {
-            volumes.reduce(0) { $0 + size($1["UsageData"] ?? .null) }
+            total(volumes.map { $0["UsageData"] ?? .null })
         }
-        func written(_ containers: [JSONValue]) -> Int64 { containers.reduce(0) { $0 + size($1, "SizeRw") } }
+        func written(_ containers: [JSONValue]) -> Int64 { total(containers, "SizeRw") }
         let caches = usage["BuildCache"]?.elements ?? []
         let idleCaches = caches.filter { $0["InUse"]?.isTrue != true }
         return [
@@ -44,8 +48,8 @@ package struct DiskUsageTotal: Sendable, Codable {
                 "Local Volumes", volumes.count, usedVolumes.count, volumeBytes(volumes),
                 free: volumeBytes(volumes) - volumeBytes(usedVolumes)),
             row(
-                buildCache, caches.count, caches.count - idleCaches.count, caches.reduce(0) { $0 + size($1) },
-                free: idleCaches.reduce(0) { $0 + size($1) }),
+                buildCache, caches.count, caches.count - idleCaches.count, total(caches),
+                free: total(idleCaches)),
         ]
     }
 }

@@ -19,10 +19,10 @@ package struct BuildCache: Sendable, Equatable {
     ) -> [BuildCache] {
         let idle = all.filter { !$0.isInUse && mayGo($0) }.sorted { ($0.lastUse, $0.name) < ($1.lastUse, $1.name) }
         var chosen = idle.filter { $0.bytes > limit || limit == 0 }
-        var total = all.filter { $0.bytes <= limit }.reduce(0) { $0 + $1.bytes }
+        var total = all.filter { $0.bytes <= limit }.reduce(Int64(0)) { $0.saturatingAdd($1.bytes) }
         for cache in idle where total > limit && !chosen.contains(cache) {
             chosen.append(cache)
-            total -= cache.bytes
+            total = total.saturatingSubtract(cache.bytes)
         }
         return chosen
     }

@@ -53,24 +53,15 @@ package struct Timestamp: Sendable, Hashable, Comparable {
 extension Duration {
     /// The length in whole nanoseconds, saturating at about 292 years.
     package var wholeNanoseconds: Int64 {
+        // `components` stops the process if the seconds do not fit.
+        guard self.attoseconds.magnitude < 1 << 100 else { return self < .zero ? .min : .max }
         let (seconds, attoseconds) = components
-        let (product, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-        guard !overflow else { return seconds < 0 ? .min : .max }
+        let product: Int64 = seconds.saturatingMultiply(1_000_000_000)
         return product.saturatingAdd(attoseconds / 1_000_000_000)
     }
 }
 
 extension Int64 {
-    func saturatingAdd(_ other: Int64) -> Int64 {
-        let (sum, overflow) = addingReportingOverflow(other)
-        return overflow ? (other < 0 ? .min : .max) : sum
-    }
-
-    package func saturatingSubtract(_ other: Int64) -> Int64 {
-        let (difference, overflow) = subtractingReportingOverflow(other)
-        return overflow ? (other < 0 ? .max : .min) : difference
-    }
-
     package func floorDivided(by divisor: Int64) -> Int64 {
         let quotient = self / divisor
         return self % divisor < 0 ? quotient - 1 : quotient
@@ -160,10 +151,11 @@ extension Timestamp: CustomStringConvertible {
             self = .zero
             return
         }
-        guard (1678...2261).contains(year) else { return nil }
         let days = CivilDate.days(year: year, month: month, day: day)
         let seconds = Int64(days) * 86_400 + Int64(hour * 3600 + minute * 60 + second - offset)
-        self.init(nanoseconds: seconds * 1_000_000_000 + fraction)
+        // A sum saturates at either end, so each end must be readable.
+        guard let nanoseconds = Int64(exactly: Int128(seconds) * 1_000_000_000 + Int128(fraction)) else { return nil }
+        self.init(nanoseconds: nanoseconds)
     }
 }
 

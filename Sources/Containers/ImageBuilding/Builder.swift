@@ -165,7 +165,7 @@ package actor Builder {
         isTrimming = true
         defer { isTrimming = false }
         let all = await usage()
-        guard all.reduce(0, { $0 + $1.bytes }) > settings.cacheBytes else { return }
+        guard all.reduce(0, { $0.saturatingAdd($1.bytes) }) > settings.cacheBytes else { return }
         // If this fails, the cache goes as a whole.
         await removeOldSteps { false }
         _ = await remove(BuildCache.surplus(of: usage(), above: settings.cacheBytes))

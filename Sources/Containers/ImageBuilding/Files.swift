@@ -108,7 +108,7 @@ enum Files {
     static func size(of root: String) -> (bytes: Int64, entries: Int) {
         var total: (bytes: Int64, entries: Int) = (0, 0)
         try? walk(root) { _, status in
-            total = (total.bytes + Int64(status.st_size), total.entries + 1)
+            total = (total.bytes.saturatingAdd(Int64(status.st_size)), total.entries + 1)
             return true
         }
         return total

@@ -85,7 +85,7 @@ extension Repository {
         if let text = response.headers.first(name: "content-length"), let length = Int64(text),
             length != blob.size - received + skipped
         {
-            throw truncated(blob, received - skipped + length)
+            throw truncated(blob, length.saturatingAdd(received - skipped))
         }
         let what = HTTPExchange.shown(.GET, "\(address)/v2/\(reference.path)/blobs/\(blob.digest)")
         do {

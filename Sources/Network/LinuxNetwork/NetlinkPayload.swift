@@ -12,7 +12,7 @@ struct NetlinkPayload {
     private mutating func pad() { while bytes.count % 4 != 0 { bytes.append(0) } }
 
     mutating func put(_ type: Int, _ value: [UInt8]) {
-        append(UInt16(value.count + 4))
+        append(UInt16(clamping: value.count + 4))
         append(UInt16(type))
         bytes += value
         pad()
@@ -31,7 +31,7 @@ struct NetlinkPayload {
         append(UInt16(0))
         append(UInt16(type))
         content(&self)
-        let length = UInt16(bytes.count - start)
+        let length = UInt16(clamping: bytes.count - start)
         let header = unsafe withUnsafeBytes(of: length) { unsafe Array($0) }
         bytes.replaceSubrange(start..<start + 2, with: header)
     }

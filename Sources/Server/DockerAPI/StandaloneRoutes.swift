@@ -121,7 +121,7 @@ extension EngineRoutes {
             // One that has been started or removed meanwhile is nothing to prune.
             do { try await node.removeContainer(info.id, force: false, keepsVolumes: true) } catch { continue }
             removed.append(.string(info.id))
-            bytes += written
+            bytes = bytes.saturatingAdd(written)
         }
         return try Self.json(
             [

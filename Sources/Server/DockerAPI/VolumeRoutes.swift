@@ -89,7 +89,7 @@ extension EngineRoutes {
             guard (try? await node.volumes.removeVolume(volume.name, force: false)) != nil else { continue }
             await publish("destroy", volume.name, driver: volume.driver)
             removed.append(volume.name)
-            bytes += held
+            bytes = bytes.saturatingAdd(held)
         }
         return try Self.json(
             [

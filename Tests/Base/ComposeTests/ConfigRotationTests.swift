@@ -23,4 +23,14 @@ import Testing
         #expect(try ConfigRotation(of: state.configs[1], to: "Yw==", in: state).version.name == "site.3")
         #expect(try ConfigRotation(of: state.configs[1], to: "YQ==", in: state).version.name == "site")
     }
+
+    @Test(arguments: ["9223372036854775807", "9223372036854775806", "-9223372036854775808", "1099511627777", "0"])
+    func `a number that counting never gives is no version and no revision`(number: String) throws {
+        let labels: [String: String] = [StackLabel.versionOf: "site"]
+        let config = Config(id: "1", spec: ConfigSpec(name: "site." + number, labels: labels, data: "YQ=="))
+        let rotation = try ConfigRotation(of: config, to: "Yg==", in: StackState(configs: [config]))
+        #expect(rotation.version.name == "site.2")
+        let revision = Config(id: "2", spec: ConfigSpec(name: "r", labels: [StackLabel.revision: number], data: "YQ=="))
+        #expect(RevisionConfig.number(revision) == nil)
+    }
 }

@@ -68,6 +68,22 @@ import Testing
         #expect(Timestamp(nanoseconds: -1).descriptionWithFixedFraction == "1969-12-31T23:59:59.999999999Z")
     }
 
+    /// A restart delay of 292 years gives a task such a date, and every client reads it.
+    @Test(arguments: [Int64.min, .min + 1, -1, .max - 1, .max])
+    func `every moment can be read again`(nanoseconds: Int64) {
+        let time = Timestamp(nanoseconds: nanoseconds)
+        #expect(Timestamp(time.description) == time)
+    }
+
+    @Test func `what lies beyond 64 bits is refused or saturates`() {
+        for text in ["2262-04-11T23:47:16.854775808Z", "9999-12-31T23:59:59Z", "0000-01-01T00:00:00+23:59"] {
+            #expect(Timestamp(text) == nil)
+        }
+        let longest: Duration = .seconds(Int64.max) * 4
+        #expect(longest.wholeNanoseconds == .max && (Duration.zero - longest).wholeNanoseconds == .min)
+        #expect(Int64.min.saturatingMultiply(-1) == .max && Int64.max.saturatingMultiply(-2) == .min)
+    }
+
     /// A client's `since` beyond that ended the daemon.
     @Test func `seconds of any size make a time, and no number makes none`() {
         #expect(Timestamp(seconds: 1.5) == Timestamp(nanoseconds: 1_500_000_000))

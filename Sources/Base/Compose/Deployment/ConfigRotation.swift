@@ -12,7 +12,7 @@ package struct ConfigRotation: Sendable {
     /// `data` is in Base64, and `state` has all configs and services.
     package init(of config: Config, to data: String, in state: StackState) throws(SwarmError) {
         let name: String = config.spec.name
-        guard RevisionConfig.number(config) == nil else {
+        guard config.spec.labels?[StackLabel.revision] == nil else {
             throw SwarmError(.invalidArgument, "config \(name) is a stack's revision: deploy the stack to change it")
         }
         func users(of id: ObjectID) -> [Service] {

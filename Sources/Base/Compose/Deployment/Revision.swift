@@ -151,6 +151,6 @@ package enum RevisionConfig {
 
     /// Nil for other configs.
     package static func number(_ config: Config) -> Int? {
-        config.spec.labels?[StackLabel.revision].flatMap { Int($0) }
+        config.spec.labels?[StackLabel.revision].flatMap { SerialNumber.parse($0) }
     }
 }

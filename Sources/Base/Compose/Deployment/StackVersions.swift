@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// Which objects of the swarm bear the content of a stack's secrets and configs.
@@ -74,7 +75,7 @@ package enum StackVersions {
     /// 1 for the object with the very name.
     static func number(_ object: String, of name: String) -> Int {
         if object == name { return 1 }
-        return object.split(separator: ".").last.flatMap { Int($0) } ?? 1
+        return object.split(separator: ".").last.flatMap { SerialNumber.parse($0) } ?? 1
     }
 
     private static func name(

@@ -38,7 +38,7 @@ package enum PlacementCheck {
         guard let replicas = spec.mode.replicated?.replicas else { return [] }
         let hostPort = spec.endpointSpec?.ports?.first { $0.isHostMode && ($0.publishedPort ?? 0) != 0 }
         let perNode = hostPort == nil ? spec.taskTemplate.maxReplicasPerNode : 1
-        guard perNode > 0, perNode < replicas, perNode * UInt64(fitting) < replicas else { return [] }
+        guard perNode > 0, UInt128(perNode) * UInt128(fitting) < UInt128(replicas) else { return [] }
         let reason = hostPort?.publishedPort.map { "the host-mode port \($0)" } ?? "max_replicas_per_node"
         return [
             "only \(perNode * UInt64(fitting)) of \(replicas) replicas can start: \(reason) allows \(perNode) on "

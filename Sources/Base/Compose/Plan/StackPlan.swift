@@ -123,7 +123,7 @@ extension StackPlan {
             }
             var new = service.spec.reconciled(with: old, networks: state.networks)
             if service.dependencies.contains(where: { $0.restarts && restarting.contains($0.service) }) {
-                new.taskTemplate.forceUpdate = (old.taskTemplate.forceUpdate ?? 0) + 1
+                new.taskTemplate.forceUpdate = (old.taskTemplate.forceUpdate ?? 0) &+ 1
             }
             services[name] = new
             let fields = old.differences(to: new, networks: state.networks)

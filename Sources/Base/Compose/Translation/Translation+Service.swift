@@ -291,7 +291,7 @@ enum Rational {
     private static func decimal(_ text: Substring) -> (digits: Int128, scale: Int)? {
         let halves = text.lowercased().split(separator: "e", omittingEmptySubsequences: false)
         guard halves.count <= 2, let mantissa = halves.first else { return nil }
-        guard let power = halves.count == 2 ? Int(halves[1]) : 0, abs(power) <= digitsMax else { return nil }
+        guard let power = halves.count == 2 ? Int(halves[1]) : 0, power.magnitude <= digitsMax else { return nil }
         let parts = mantissa.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count <= 2 else { return nil }
         let digits = parts.joined()

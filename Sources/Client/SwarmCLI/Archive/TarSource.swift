@@ -65,7 +65,7 @@ struct TarSource: AsyncSequence, Sendable {
             }
         }
         items = found
-        sizeBytes = found.reduce(0) { $0 + $1.entry.sizeBytes }
+        sizeBytes = found.reduce(0) { $0.saturatingAdd($1.entry.sizeBytes) }
     }
 
     private static func entry(

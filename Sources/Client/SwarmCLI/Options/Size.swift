@@ -73,13 +73,13 @@ package enum Size {
     /// At most so many digits after the point, no trailing zeros.
     static func shortest(_ value: Double, digits: Int) -> String {
         let scale = (0..<digits).reduce(1.0) { total, _ in total * 10 }
-        let scaled = Int64((value.magnitude * scale).rounded())
+        let scaled = Int128((value.magnitude * scale).rounded())
         let sign = value < 0 && scaled != 0 ? "-" : ""
         guard digits > 0 else { return sign + String(scaled) }
-        var fraction = String(scaled % Int64(scale))
+        var fraction = String(scaled % Int128(scale))
         fraction = String(repeating: "0", count: digits - fraction.count) + fraction
         while fraction.last == "0" { fraction.removeLast() }
-        let whole = String(scaled / Int64(scale))
+        let whole = String(scaled / Int128(scale))
         return sign + (fraction.isEmpty ? whole : whole + "." + fraction)
     }
 }

@@ -141,7 +141,7 @@ package struct Convergence: Sendable {
             return (lines + [ProgressLine("verify", "verify: \(done)")], .converged)
         }
         let left = (monitor - elapsed).wholeNanoseconds
-        let seconds = max(1, (left + 999_999_999) / 1_000_000_000)
+        let seconds = max(1, left.saturatingAdd(999_999_999) / 1_000_000_000)
         let text = "verify: Waiting \(seconds) seconds to verify that tasks are stable..."
         return (lines + [ProgressLine("verify", text)], .waiting)
     }

@@ -28,7 +28,7 @@ extension LocalNetwork {
             return IPv4Subnet(wanted, prefixLength: subnet.prefixLength)
         }
         let range = self.range ?? subnet
-        let offset = { (address: IPv4Address) in Int(address.value - subnet.network.value) }
+        let offset = { (address: IPv4Address) in Int(address.value) - Int(subnet.network.value) }
         let first = max(offset(range.network), first)
         let count = min(offset(range.broadcast) + 1, offset(subnet.broadcast)) - first
         let highest = taken.filter { range.contains($0) }.max().map(offset)

@@ -55,8 +55,8 @@ struct BuildahStore: Sendable {
         guard let layers = index.flatMap({ try? JSONDecoder().decode([Layer].self, from: Data($0)) }) else {
             return Files.size(of: folder).bytes
         }
-        return layers.reduce(Files.size(of: temporary).bytes + Files.size(of: cacheMounts).bytes) {
-            $0 + ($1.size ?? 0)
+        return layers.reduce(Files.size(of: temporary).bytes.saturatingAdd(Files.size(of: cacheMounts).bytes)) {
+            $0.saturatingAdd($1.size ?? 0)
         }
     }
 

@@ -39,7 +39,7 @@ package struct StackBaseline {
     }
 
     private var newestRevision: Config? {
-        func number(_ config: Config) -> Int { config.spec.labels?[StackLabel.revision].flatMap { Int($0) } ?? 0 }
+        func number(_ config: Config) -> Int { SerialNumber.parse(config.spec.labels?[StackLabel.revision] ?? "") ?? 0 }
         return store.configs.sorted.filter { contains($0.spec.labels) && $0.isStackRevision }
             .max { number($0) < number($1) }
     }

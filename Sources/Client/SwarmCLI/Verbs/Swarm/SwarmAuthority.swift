@@ -111,7 +111,7 @@ package enum RootRotationRequest {
             }
         }
         if certificates.signingCACert == nil, certificates.signingCAKey == nil {
-            certificates.forceRotate = (certificates.forceRotate ?? 0) + 1
+            certificates.forceRotate = min(certificates.forceRotate ?? 0, .max - 1) + 1
         }
         spec.caConfig = certificates
         return spec

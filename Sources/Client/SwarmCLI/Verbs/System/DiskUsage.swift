@@ -131,7 +131,7 @@ package enum DiskUsage {
     private static func row(
         _ type: String, _ total: Int, _ active: Int, _ bytes: Int64, free: Int64, showsShare: Bool
     ) -> [String: JSONValue] {
-        let share = bytes > 0 && showsShare ? " (\(free * 100 / bytes)%)" : ""
+        let share = bytes > 0 && showsShare ? " (\(Int128(free) * 100 / Int128(bytes))%)" : ""
         return [
             "Type": .string(type), "TotalCount": .string(String(total)), "Active": .string(String(active)),
             "Size": .string(Size.humanLong(bytes)), "Reclaimable": .string(Size.humanLong(free) + share),
@@ -190,7 +190,7 @@ private struct DetailedUsage: Decodable {
                     "ID", "Image", "Command", "LocalVolumes", "Size", "RunningFor", "Status", "Names",
                 ])),
             "Local Volumes space usage:\n", try volumes.render(format: nil),
-            "Build cache usage: \(Size.human((BuildCache ?? []).reduce(0) { $0 + $1.Size }))\n",
+            "Build cache usage: \(Size.human((BuildCache ?? []).reduce(Int64(0)) { $0.saturatingAdd($1.Size) }))\n",
             "CACHE ID   CACHE TYPE   SIZE      CREATED   LAST USED   USAGE     SHARED\n",
         ]
         return parts.joined(separator: "\n")

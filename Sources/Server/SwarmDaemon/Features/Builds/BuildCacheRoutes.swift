@@ -45,7 +45,7 @@ enum BuildCacheRoutes {
         let surplus = BuildCache.surplus(of: await builder.usage(), above: kept) {
             chosen.match(nil, createdAt: $0.lastUse)
         }
-        let freed = await builder.remove(surplus).reduce(0) { $0 + $1.bytes }
+        let freed = await builder.remove(surplus).reduce(Int64(0)) { $0.saturatingAdd($1.bytes) }
         return .json(.ok, "{\"CachesDeleted\":null,\"SpaceReclaimed\":\(freed)}")
     }
 
