@@ -36,7 +36,8 @@ package struct IdentityRules {
         if let problem = identity.problem { throw Self.refusal(problem) }
         if let twin = twin(of: named), twin.createdAt <= named.createdAt { throw Self.collision(named, twin) }
         // A one-off command cannot give itself the short name of a service that has no identity.
-        let bearer: Service? = chain.first { !$0.spec.isOneOff && $0.spec.options.containerIdentity }
+        let bearer: Service? =
+            own.spec.isOneOff ? chain.first { !$0.spec.isOneOff && $0.spec.options.containerIdentity } : own
         let short: [String] = bearer.map(ShortNameCheck(store).hasShortName) == true ? [identity.service] : []
         return Grant(
             identity: identity, serviceID: named.id, serviceName: named.spec.name,
