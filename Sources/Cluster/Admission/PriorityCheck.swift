@@ -24,11 +24,14 @@ package struct PriorityCheck {
         guard let new = claim(with: spec) else { return [] }
         let before: RoomClaim? = claim(with: old?.options.sidecarOf == spec.options.sidecarOf ? old : nil)
         let grows: Bool = before.map(new.exceeds) ?? true
+        // Options reach the tasks of earlier versions too, and an update need never replace those.
+        let hasRoom: Bool =
+            new.reservesRoom || limit < 0 && ([partner ?? spec, spec] + others).contains(where: holdsRoom)
         var found: [Violation] = []
-        if store.priority(of: spec) > limit, isBound(spec, replacing: old, new, grows: grows) {
+        if store.priority(of: spec) > limit, isBound(spec, replacing: old, hasRoom: hasRoom, grows: grows) {
             found.append(excess(of: spec, partner: partner, over: limit))
         }
-        guard limit < 0, isCallerLimited, new.reservesRoom else { return found }
+        guard limit < 0, isCallerLimited, hasRoom else { return found }
         let known: [String] = grows ? [] : before?.obstaclesToPreemption ?? []
         return found
             + new.obstaclesToPreemption.filter { !known.contains($0) }.map {
@@ -57,14 +60,20 @@ package struct PriorityCheck {
         store.sidecars(of: Service(id: store.services.named(spec.name)?.id ?? "", spec: spec)).map(\.spec)
     }
 
+    private func holdsRoom(_ spec: ServiceSpec) -> Bool {
+        store.tasks(ofService: store.services.named(spec.name)?.id ?? "").contains {
+            $0.reservesRoom && !$0.status.state.isTerminal
+        }
+    }
+
     /// Whether a priority above the limit is the request's doing.
-    private func isBound(_ spec: ServiceSpec, replacing old: ServiceSpec?, _ claim: RoomClaim, grows: Bool) -> Bool {
+    private func isBound(_ spec: ServiceSpec, replacing old: ServiceSpec?, hasRoom: Bool, grows: Bool) -> Bool {
         // The planner gives it a priority within the limit.
         if spec.isOneOff { return false }
         if spec.isSidecar { return grows }
         // The commands that create these have no flag for a priority. A label that imitates them gains no room.
         let isShipped: Bool = spec.name == "edge" || spec.labels?[TunnelLabel.key] != nil
-        if isShipped, spec.labels?[TaskPriority.label] == nil, !claim.reservesRoom { return false }
+        if isShipped, spec.labels?[TaskPriority.label] == nil, !hasRoom { return false }
         // An unchanged global service deploys again, as a replicated one does. A job would run again.
         return spec.mode.global == nil || old?.taskTemplate != spec.taskTemplate || old?.labels != spec.labels
     }

@@ -172,6 +172,18 @@ struct PriorityGuardTests {
         #expect(growth.contains("must give way"))
     }
 
+    @Test mutating func `an update without a reservation brings no shield to the tasks that still have one`() throws {
+        try holdToLowPriority()
+        try swarm.deploy("a_web", low, cpus: 4)
+        let refusal = swarm.refusal {
+            try $0.update("a_web") { spec in
+                spec.taskTemplate.resources = nil
+                spec.set("placement.sticky", "true")
+            }
+        }
+        #expect(refusal.contains("must give way"))
+    }
+
     @Test mutating func `what is above a new ceiling deploys again, and gains no room through a sidecar`() throws {
         try swarm.deploy("a_agent", cpus: 1, Self.global)
         try holdToLowPriority()
