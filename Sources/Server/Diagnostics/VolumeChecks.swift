@@ -28,7 +28,8 @@ package struct VolumeChecks {
 
     package var findings: [Finding] {
         guard let store else { return programFindings }
-        let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, in: store, at: now) }
+        let facts: VolumeFacts = VolumeFacts(store)
+        let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, facts, at: now) }
         let groups: [[Finding]] = [
             volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup),
             volumes.compactMap(verification),
@@ -39,16 +40,17 @@ package struct VolumeChecks {
                 .note(.disk, $0.text, remedy: "confirm it, or restore the former schedule")
             },
         ]
-        return programFindings + settings(of: store, volumes) + (groups + mounts(in: store)).flatMap(shortened)
+        return programFindings + settings(of: store, volumes) + (groups + mounts(facts)).flatMap(shortened)
     }
 
     /// The verdicts' warnings, and the data that no one has asked to back up.
-    private func mounts(in store: ObjectStore) -> [[Finding]] {
+    private func mounts(_ facts: VolumeFacts) -> [[Finding]] {
         var (risks, unsaved): ([Finding], [Finding]) = ([], [])
-        for service in store.services.sorted {
-            let verdicts: [MountVerdict] = MountJudge(service, in: store).verdicts()
+        for service in facts.store.services.sorted {
+            let verdicts: [MountVerdict] = MountJudge(service, facts).verdicts()
+            let isIdle: Bool = verdicts.hasIdleSchedule
             let more: String = "see `swarmctl explain \(service.spec.name)`"
-            risks += verdicts.flatMap(\.warnings).map { finding(isProblem: verdicts.hasIdleSchedule, $0, more) }
+            risks += verdicts.flatMap(\.warnings).map { finding(isProblem: isIdle, $0, more) }
             unsaved += verdicts.filter { $0.holdsData && $0.backup == .notAsked && $0.warnings.isEmpty }.map {
                 let remedy: String =
                     $0.fate == .followsTask ? "if you need it, set backup.target and backup.schedule" : more

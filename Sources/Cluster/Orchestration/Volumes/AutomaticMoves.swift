@@ -14,10 +14,10 @@ extension Workspace {
     /// Returns false if the draft is full.
     mutating func planMoves(of service: Service) -> Bool {
         for case (.number(let number), let slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
-            let claimed: [String] = slot.live.flatMap { $0.volumeClaims ?? [] }.map(\.name)
+            let claimed: Set<String> = Set(slot.live.flatMap { $0.volumeClaims ?? [] }.map(\.name))
             let names: [String] = store.trackedVolumes(of: service, slot: number)
             let leaving: [SwarmTask] = slot.live.filter { task in
-                guard task.volumeWait == nil, !names.allSatisfy({ !claimed.contains($0) }),
+                guard task.volumeWait == nil, !claimed.isDisjoint(with: names),
                     let node = store.nodes[task.nodeID ?? ""], !node.hasLost(task)
                 else { return false }
                 return node.spec.availability == "drain" || violatesPlacement(task, service)

@@ -20,7 +20,7 @@ struct VolumeFindings {
 
     /// The verdicts of the service's mounts. Only a schedule that saves nothing is a problem.
     func mounts(of service: Service) -> [ExplainFinding] {
-        let verdicts: [MountVerdict] = MountJudge(service, in: context.store).verdicts().filter { verdict in
+        let verdicts: [MountVerdict] = MountJudge(service, context.volumeFacts).verdicts().filter { verdict in
             context.store.volumes[verdict.source].map { context.audience.seesStack($0.stack) } ?? true
         }
         guard !verdicts.isEmpty else { return [] }
@@ -156,7 +156,7 @@ extension ExplainContext {
     /// Those that have a record which the caller may see, by name.
     func volumes(named names: [String]) -> [VolumeText] {
         Set(names).sorted(by: Wording.precedes).compactMap { store.volumes[$0] }
-            .filter { !$0.isExternal && audience.seesStack($0.stack) }.map { VolumeText($0, in: store, at: now) }
+            .filter { !$0.isExternal && audience.seesStack($0.stack) }.map { VolumeText($0, volumeFacts, at: now) }
     }
 
     /// The names of the task's volumes that have a record, whatever their stack.

@@ -9,10 +9,6 @@ struct VolumeText {
     let store: ObjectStore
     let now: Timestamp
 
-    init(_ volume: TrackedVolume, in store: ObjectStore, at now: Timestamp) {
-        self.init(volume, VolumeFacts(store), at: now)
-    }
-
     init(_ volume: TrackedVolume, _ facts: VolumeFacts, at now: Timestamp) {
         (health, store, self.now) = (VolumeHealth(of: volume, facts), facts.store, now)
     }

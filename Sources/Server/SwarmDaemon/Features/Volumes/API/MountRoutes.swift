@@ -41,7 +41,7 @@ struct MountRoutes: Sendable {
         guard !paths.isEmpty || spec.options.backupTarget != nil else { return [] }
         let current: ObjectStore? = copy != nil ? copy : try? await api.read()
         guard let store = current, let service = store.services.named(spec.name) else { return [] }
-        let known: [String] = MountJudge(service, in: store).verdicts().flatMap(\.warnings)
+        let known: Set<String> = Set(MountJudge(service, in: store).verdicts().flatMap(\.warnings))
         let found: [MountVerdict] = MountJudge(service, in: await withExternalVolumes(of: service, store)).verdicts(
             imageVolumes: paths)
         let stacks: [String]? = spec.labels?[StackLabel.namespace].map { [$0] }
@@ -67,8 +67,9 @@ struct MountRoutes: Sendable {
         let services: [Service] = scope.store.services.sorted.filter { service in
             request.value("service").map { $0 == service.id || $0 == service.spec.name } ?? true
         }
+        let facts: VolumeFacts = VolumeFacts(scope.store)
         report.mounts = services.filter { scope.includes(service: $0.id) }.sorted { $0.spec.name < $1.spec.name }
-            .flatMap { MountJudge($0, in: scope.store).verdicts() }
+            .flatMap { MountJudge($0, facts).verdicts() }
         return report
     }
 
@@ -78,38 +79,61 @@ struct MountRoutes: Sendable {
         where scope.includes(service: service.id) {
             draft.remove(.service, service.id)
         }
+        let keepingTasks: Set<String> = Set(body.keepingTasks ?? [])
         var services: [Service] = []
         for spec in body.services where scope.principal.covers(stack: spec.labels?[StackLabel.namespace]) {
             let old: Service? = scope.store.services.named(spec.name)
             var service: Service = old ?? Service(id: "planned-" + spec.name)
             service.spec = spec
-            if let old, body.keepingTasks?.contains(spec.name) == true {
-                service.spec.taskTemplate = old.spec.taskTemplate
-            }
-            // A spec that admission has not seen must not tell its sender about another stack's volume.
-            let isForeign: Bool =
-                scope.principal.stacks != nil
-                && VolumeMount.all(of: service).contains { mount in
-                    scope.store.volumes.all.contains {
-                        mount.matches($0.name) && !scope.principal.covers(stack: $0.stack)
-                    }
-                }
-            guard old == nil || scope.includes(service: service.id), !isForeign else { continue }
-            draft.put(.service(service))
+            if let old, keepingTasks.contains(spec.name) { service.spec.taskTemplate = old.spec.taskTemplate }
+            // The leader would refuse a spec beyond the limits.
+            guard old == nil || scope.includes(service: service.id),
+                (try? service.spec.checkListLimits(replacing: old?.spec)) != nil
+            else { continue }
             services.append(service)
         }
-        var (report, warnings): (MountReport, [String]) = (MountReport(), [])
-        let preview = RetentionPreview(scope: VolumeScope(scope.principal, draft.store))
+        // Of two specs with one name, the last counts.
+        var named: Set<ObjectID> = []
+        services = services.reversed().filter { named.insert($0.id).inserted }.reversed()
+        let foreign: Set<ObjectID> = Self.usersOfForeignVolumes(among: services, scope)
+        services.removeAll { foreign.contains($0.id) }
+        var paths: [String: [String]] = [:]
         for service in services {
-            let paths: [String] = await imageVolumes(of: service.spec)
-            report.mounts += MountJudge(service, in: draft.store).verdicts(imageVolumes: paths)
-            warnings += DataRisks(in: scope.store, for: scope.principal).warnings(about: service, in: draft.store)
+            draft.put(.service(service))
+            let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
+            if paths[image] == nil { paths[image] = await imageVolumes(of: service.spec) }
         }
+        var report: MountReport = Self.report(on: services, imageVolumes: paths, scope, after: draft.store)
+        var warnings: [String] = report.warnings
+        let preview = RetentionPreview(scope: VolumeScope(scope.principal, draft.store))
         let shorter: [ShorterRetention] = services.flatMap { ShorterRetention.all(of: $0.spec, in: draft.store) }
         warnings += report.mounts.flatMap(\.warnings) + (await preview.lines(for: shorter, api))
         warnings += services.flatMap { FasterSchedule.all(of: $0.spec, in: draft.store) }.map(\.effect)
         var seen: Set<String> = []
         report.warnings = warnings.filter { seen.insert($0).inserted }
+        return report
+    }
+
+    /// A spec that admission has not seen must not tell its sender about another stack's volume.
+    private static func usersOfForeignVolumes(among services: [Service], _ scope: VolumeScope) -> Set<ObjectID> {
+        guard scope.principal.stacks != nil else { return [] }
+        var mounts: MountIndex = MountIndex()
+        for service in services { mounts.replace(mountsOf: service.id, with: VolumeMount.all(of: service)) }
+        let foreign: [TrackedVolume] = scope.store.volumes.all.filter { !scope.principal.covers(stack: $0.stack) }
+        return Set(foreign.flatMap { mounts.users(of: $0.name) }.map(\.service))
+    }
+
+    /// `imageVolumes` are by the image.
+    private static func report(
+        on services: [Service], imageVolumes: [String: [String]], _ scope: VolumeScope, after: ObjectStore
+    ) -> MountReport {
+        var report = MountReport()
+        let facts: VolumeFacts = VolumeFacts(after)
+        report.mounts = services.flatMap { service in
+            let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
+            return MountJudge(service, facts).verdicts(imageVolumes: imageVolumes[image] ?? [])
+        }
+        report.warnings = DataRisks(in: scope.store, for: scope.principal).warnings(about: services, facts)
         return report
     }
 

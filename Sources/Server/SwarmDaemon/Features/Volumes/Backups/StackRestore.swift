@@ -83,10 +83,9 @@ struct StackRestore: Sendable {
 
     /// Names the stack's data that has no snapshot. One dump stands for all members of the `dumped` services.
     private func gaps(besides saved: Set<String>, _ dumped: Set<String>) -> [String] {
+        let facts: VolumeFacts = VolumeFacts(scope.store)
         let verdicts: [MountVerdict] = services.filter { !dumped.contains($0.spec.name) }.flatMap { service in
-            BackupCoverage(scope.store).slots(of: service).flatMap {
-                MountJudge(service, in: scope.store).verdicts(slot: $0)
-            }
+            facts.backups.slots(of: service).flatMap { MountJudge(service, facts).verdicts(slot: $0) }
         }
         let missing: [MountVerdict] = verdicts.filter {
             $0.holdsData && $0.fate != .lostWithTask && !saved.contains($0.source)
