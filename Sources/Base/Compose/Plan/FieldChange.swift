@@ -98,17 +98,22 @@ enum SpecDifference {
         if !keys.isEmpty {
             let isFree = ["Labels", "Options", "DriverOpts", "Sysctls", "AuxiliaryAddresses"].contains(String(name))
             let outer = path == "Mode" ? place.asItem(old, new) : place
+            let (left, right) = (members(old), members(new))
             for key in keys {
                 if isFree {
-                    note(old?[key], new?[key], outer.adding(.name(key)), &changes)
+                    note(left[key], right[key], outer.adding(.name(key)), &changes)
                 } else {
-                    compare(old?[key], new?[key], outer.adding(.member(key)), &changes)
+                    compare(left[key], right[key], outer.adding(.member(key)), &changes)
                 }
             }
             return
         }
         if let lists = lists(old, new) { return compare(lists.0, lists.1, String(name), place, &changes) }
         note(isOldNothing ? nil : old, isNewNothing ? nil : new, place, &changes)
+    }
+
+    private static func members(_ value: Value?) -> [String: Value] {
+        Dictionary((value?.entries ?? []).map { ($0.key, $0.value) }) { first, _ in first }
     }
 
     private static func lists(_ old: Value?, _ new: Value?) -> ([Value], [Value])? {
@@ -155,12 +160,16 @@ enum SpecDifference {
 
     private static func identified(_ items: [Value], _ fields: [String]) -> [String: Value] {
         let fields = fields.map { $0.split(separator: ".").map(String.init) }
-        var result: [String: Value] = [:]
+        var (result, repeats): ([String: Value], [String: Int]) = ([:], [:])
         for item in items {
             let parts = fields.map { keys in keys.reduce(item as Value?) { $0?[$1] }?.text ?? "" }
             var name = parts.filter { !$0.isEmpty }.joined(separator: ",")
             // Items alike in their identity are told apart by their order.
-            while result[name] != nil { name += "+" }
+            let base = name
+            while result[name] != nil {
+                repeats[base, default: 0] += 1
+                name = base + "+" + (repeats[base] == 1 ? "" : "\(repeats[base] ?? 0)")
+            }
             result[name] = item
         }
         return result
