@@ -103,7 +103,8 @@ import Testing
             _ = VolumeDispatch(store).named(among: store.volumes.all.map(\.name), on: node)
         }
         _ = try Explainer(store, at: now).explain("shop", kind: .stack)
-        _ = VolumeChecks(node: "n1", tasks: store.tasks(onNode: "n1"), store: store, missingPrograms: [], at: now)
+        _ =
+            VolumeChecks(node: "n1", tasks: store.tasks(onNode: "n1"), store: store, missingPrograms: [], at: now)
             .findings
         let facts = VolumeFacts(store)
         for volume in store.volumes.all {
