@@ -43,7 +43,7 @@ package struct AdmissionCheck {
             guard let quota = resource.quota(in: policy) else { continue }
             let growth = resource.growth(from: old, to: service, in: store)
             guard growth > 0 else { continue }
-            let usage = resource.usage(ofStack: stack, in: store).saturatingSum(growth)
+            let usage = resource.usage(ofStack: stack, in: store).saturatingAdd(growth)
             if usage > quota { verdict.add(resource.excess(usage: usage, quota: quota), .enforce) }
         }
         verdict.refusals += pools(of: stack)?.violations(of: [(old, service)]) ?? []

@@ -74,7 +74,7 @@ extension DeploymentReview {
                 let growths = changes.map {
                     resource.growth(from: $0.old, to: $0.new, in: $0.new.spec.isSidecar ? store : withSidecars.store)
                 }
-                let usage = growths.reduce(resource.usage(ofStack: stack, in: store)) { $0.saturatingSum($1) }
+                let usage = growths.reduce(resource.usage(ofStack: stack, in: store)) { $0.saturatingAdd($1) }
                 guard usage > quota, growths.contains(where: { $0 > 0 }) else { continue }
                 verdict.add(resource.excess(usage: usage, quota: quota), .enforce)
             }

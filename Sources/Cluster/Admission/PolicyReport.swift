@@ -1,4 +1,5 @@
 package import Store
+import SwarmCore
 import SwarmModel
 
 /// A stack's policy together with its usage and the violations of its stored services.
@@ -48,7 +49,7 @@ package struct PolicyReport: Sendable, Encodable {
         (weight, maxPriority) = (effective.weight, effective.maxPriority)
         quota = Amounts(nanoCPUs: effective.nanoCPUs, memoryBytes: effective.memoryBytes)
         func total(_ resource: QuotaResource) -> Int64 {
-            services.reduce(0) { $0.saturatingSum(resource.usage(of: $1, in: store)) }
+            services.reduce(0) { $0.saturatingAdd(resource.usage(of: $1, in: store)) }
         }
         usage = Amounts(nanoCPUs: total(.cpu), memoryBytes: total(.memory))
         var lines = services.sorted { $0.spec.name < $1.spec.name }.flatMap { service in

@@ -37,7 +37,7 @@ enum QuotaResource: CaseIterable {
         var total: Int64 = 0
         store.services.forEach { service in
             if stackName(in: service.spec.labels) == stack {
-                total = total.saturatingSum(usage(of: service, in: store))
+                total = total.saturatingAdd(usage(of: service, in: store))
             }
         }
         return total
@@ -47,10 +47,10 @@ enum QuotaResource: CaseIterable {
     func growth(from old: Service?, to new: Service, in store: ObjectStore) -> Int64 {
         let counted = old.flatMap { stackName(in: $0.spec.labels) == stackName(in: new.spec.labels) ? $0 : nil }
         // Without a partner, a sidecar counts once.
-        let sidecars: Int64 = store.sidecars(of: new).reduce(0) { $0.saturatingSum(amount(of: $1.spec.taskTemplate)) }
+        let sidecars: Int64 = store.sidecars(of: new).reduce(0) { $0.saturatingAdd(amount(of: $1.spec.taskTemplate)) }
         func total(_ service: Service) -> Int64 {
             usage(of: service, in: store)
-                .saturatingSum(sidecars.saturatingProduct(Self.peakTasks(of: service.spec, in: store)))
+                .saturatingAdd(sidecars.saturatingMultiply(Self.peakTasks(of: service.spec, in: store)))
         }
         return max(0, total(new) - (counted.map(total) ?? sidecars))
     }
@@ -72,13 +72,13 @@ enum QuotaResource: CaseIterable {
             differences.append(max(0, amount(of: task.spec) - size))
         }
         let larger = differences.sorted(by: >).prefix(Int(count))
-        let current = larger.reduce(size.saturatingProduct(count)) { $0.saturatingSum($1) }
+        let current = larger.reduce(size.saturatingMultiply(count)) { $0.saturatingAdd($1) }
         let mayRollBack = spec.update.action == "rollback" || service.canary != nil
         guard isChanging, mayRollBack, service.updateStatus?.isRollback != true, var previous = service.previousSpec
         else { return current }
         previous.keepAutoscaledCount(of: spec)
         return max(
-            current, amount(of: previous.taskTemplate).saturatingProduct(Self.peakTasks(of: previous, in: store)))
+            current, amount(of: previous.taskTemplate).saturatingMultiply(Self.peakTasks(of: previous, in: store)))
     }
 
     /// The service's tasks, and those that an update starts before it stops others.
@@ -115,15 +115,5 @@ enum QuotaResource: CaseIterable {
         let thousandths = self == .cpu ? Double(amount) / 1e6 : Double(amount) / 1024 / 1024 * 1000
         let number = "\(thousandths.rounded() / 1000)"
         return (number.hasSuffix(".0") ? String(number.dropLast(2)) : number) + (self == .cpu ? " CPUs" : "MiB")
-    }
-}
-
-extension Int64 {
-    /// For numbers that are not negative.
-    func saturatingSum(_ other: Int64) -> Int64 { self > .max - other ? .max : self + other }
-
-    fileprivate func saturatingProduct(_ other: Int64) -> Int64 {
-        let (product, overflows) = multipliedReportingOverflow(by: other)
-        return overflows ? .max : product
     }
 }

@@ -46,7 +46,7 @@ package struct LogRecordParser: Sendable {
             (secondText, second) = (Array(whole), parsed)
         }
         for _ in digits.count..<9 { fraction *= 10 }
-        return Timestamp(nanoseconds: second.nanoseconds + fraction)
+        return Timestamp(nanoseconds: second.nanoseconds.saturatingAdd(fraction))
     }
 
     private static func parseText(_ record: ArraySlice<UInt8>) -> LogLine? {
