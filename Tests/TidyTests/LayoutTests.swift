@@ -36,6 +36,18 @@ import Testing
         #expect(writers == ["StopRequests.swift"])
     }
 
+    /// `Turnstile` is a lock for each key. Anything that admits more than one needs shares: use `SharedPool`.
+    @Test func `only the pool limits concurrent work`() {
+        let limiter = #/(actor|class|struct) \w*Semaphore|DispatchSemaphore|Turnstile\(limit: (?!1\))/#
+        let strays = files.filter { file in
+            file.path.hasSuffix(".swift")
+                && file.lines.contains {
+                    ($0.containsBytes(of: "Semaphore") || $0.containsBytes(of: "Turnstile(")) && $0.contains(limiter)
+                }
+        }.map(\.path)
+        #expect(strays == [])
+    }
+
     /// They read the session or the machine itself. Extend `NodeView` instead of this list.
     @Test func `only these features use the node's driver`() {
         let users = files.filter { file in

@@ -139,7 +139,7 @@ extension NodeMachine {
                 || !manager.plan.isEmpty || !manager.nodesToCheck.isEmpty
         } ?? false
         while takesRequests, batch.count < Pipeline.writesPerBatchMax, bytes < Pipeline.batchBytesMax,
-            manager?.pipeline.hasRoom == true, let pending = waiting.popFirst()
+            manager?.pipeline.hasRoom == true, let pending = requestShares.next(from: &waiting)
         {
             guard let write = prepare(pending, time, &effects) else { continue }
             effects += append(write, to: &batch)

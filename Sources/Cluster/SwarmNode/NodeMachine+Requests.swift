@@ -10,8 +10,11 @@ struct PendingRequest: Sendable {
     enum Body: Sendable {
         case request(ControlRequest, JoinTokens?, Principal)
         case bootstrap([StoreAction])
+
+        var owner: PoolOwner { if case .request(_, _, let principal) = self { principal.poolOwner } else { .admin } }
     }
     var origin: RequestOrigin
+    var owner: PoolOwner
     var body: Body
     var failsAt: Instant
     /// How often a leader has refused it.
@@ -55,11 +58,12 @@ extension NodeMachine {
     mutating func enqueue(_ origin: RequestOrigin, _ body: PendingRequest.Body, at now: Instant)
         -> [NodeEffect]
     {
-        guard waiting.count + forwarded.count < Self.maximumWaitingRequests else {
-            let text = "too many requests are waiting for this manager; try again"
-            return answer(origin, .failure(SwarmError(.unavailable, text)))
+        let refusal: SwarmError? = RequestShares.refusal(of: body.owner, count: waiting.count + forwarded.count) {
+            waiting.map(\.owner) + forwarded.keys.sorted().compactMap { forwarded[$0]?.pending.owner }
         }
-        waiting.append(PendingRequest(origin: origin, body: body, failsAt: now + Self.requestTimeout))
+        if let refusal { return answer(origin, .failure(refusal)) }
+        waiting.append(
+            PendingRequest(origin: origin, owner: body.owner, body: body, failsAt: now + Self.requestTimeout))
         return []
     }
 

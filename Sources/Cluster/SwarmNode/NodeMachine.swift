@@ -54,6 +54,7 @@ package struct NodeMachine: Sendable {
 
     // Requests
     var waiting: Deque<PendingRequest> = []
+    var requestShares = RequestShares()
     var forwarded: [UInt64: ForwardedRequest] = [:]
     package internal(set) var nextForward: UInt64
     /// With consensus, by its ticket.

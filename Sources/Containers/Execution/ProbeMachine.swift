@@ -146,7 +146,7 @@ package struct ProbeMachine: Sendable {
 
     private mutating func enqueue(_ id: ObjectID) {
         guard let entry = entries[id], entry.target.containerID.map(frozen.contains) != true else { return }
-        queue.append(id, service: entry.target.serviceID, isCommand: entry.check.isCommand)
+        queue.append(id, of: entry.target, isCommand: entry.check.isCommand)
     }
 
     /// Ends the target's current probe without a result.

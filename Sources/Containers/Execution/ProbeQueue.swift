@@ -3,60 +3,70 @@ import SwarmModel
 
 /// Limits the checks that run at the same time. Each target has at most one check in the queue.
 ///
-/// One service gets at most half of a limit, so that its hanging checks do not delay those of all other services.
+/// A check needs a place in its service's share, and then one in its stack's. So hanging checks delay neither the
+/// other services of their stack nor other stacks.
 package struct ProbeQueue: Sendable {
+    /// For one stack.
     package static let connectionsMax: Int = 1024
     package static let commandsMax: Int = 32
 
     private struct Lane: Sendable {
-        let limit: Int
-        var waiting: [(id: ObjectID, service: ObjectID)] = []
-        var running: [UInt64: (id: ObjectID, service: ObjectID)] = [:]
-        var runningByService: [ObjectID: Int] = [:]
+        var services: SharedPool<UInt64>
+        var stacks: SharedPool<UInt64>
+
+        init(_ name: String, share: Int) {
+            services = SharedPool(PoolLimits(name, places: .max, share: share / 2, reserved: 0, queue: .max, hold: nil))
+            stacks = SharedPool(
+                PoolLimits(name, places: share * 3 / 2, share: share, reserved: 0, queue: .max, hold: nil))
+        }
+    }
+
+    private struct Check: Sendable {
+        let id: ObjectID
+        let owner: PoolOwner
+        let lane: Int
     }
 
     /// Connections, then commands.
-    private var lanes: [Lane] = [Lane(limit: connectionsMax), Lane(limit: commandsMax)]
+    private var lanes: [Lane] = [Lane("probes", share: connectionsMax), Lane("probe commands", share: commandsMax)]
+    /// By the number of the run.
+    private var checks: [UInt64: Check] = [:]
+    private var unstarted: [ObjectID: UInt64] = [:]
+    /// The runs that have got their places since the last ``start()``.
+    private var admitted: [UInt64] = []
     private var lastRun: UInt64 = 0
 
-    mutating func append(_ id: ObjectID, service: ObjectID, isCommand: Bool) {
-        lanes[isCommand ? 1 : 0].waiting.append((id, service))
+    mutating func append(_ id: ObjectID, of target: ProbeTarget, isCommand: Bool) {
+        remove(id)
+        lastRun += 1
+        let check = Check(id: id, owner: PoolOwner(stack: target.stack), lane: isCommand ? 1 : 0)
+        (checks[lastRun], unstarted[id]) = (check, lastRun)
+        if lanes[check.lane].services.claim(lastRun, for: .group(target.serviceID)) == .granted { claim(lastRun) }
     }
 
     /// Removes the target's check if it has not started.
     mutating func remove(_ id: ObjectID) {
-        for lane in lanes.indices { lanes[lane].waiting.removeAll { $0.id == id } }
+        if let run = unstarted.removeValue(forKey: id) { _ = finish(run) }
     }
 
-    /// Returns the checks that may start now, oldest first, each with the number of its run.
+    /// Returns the checks that may start now, each with the number of its run.
     mutating func start() -> [(run: UInt64, id: ObjectID)] {
-        var started: [(run: UInt64, id: ObjectID)] = []
-        for lane in lanes.indices where !lanes[lane].waiting.isEmpty && lanes[lane].running.count < lanes[lane].limit {
-            let (limit, waiting) = (lanes[lane].limit, lanes[lane].waiting)
-            lanes[lane].waiting = []
-            for check in waiting {
-                guard lanes[lane].running.count < limit, lanes[lane].runningByService[check.service] ?? 0 < limit / 2
-                else {
-                    lanes[lane].waiting.append(check)
-                    continue
-                }
-                lastRun += 1
-                lanes[lane].running[lastRun] = check
-                lanes[lane].runningByService[check.service, default: 0] += 1
-                started.append((lastRun, check.id))
-            }
-        }
+        let started: [(run: UInt64, id: ObjectID)] = admitted.compactMap { run in checks[run].map { (run, $0.id) } }
+        admitted = []
+        for check in started { unstarted[check.id] = nil }
         return started
     }
 
-    /// Frees the run's place and returns its target.
+    /// Frees the run's places and returns its target.
     mutating func finish(_ run: UInt64) -> ObjectID? {
-        for lane in lanes.indices {
-            guard let check = lanes[lane].running.removeValue(forKey: run) else { continue }
-            let others: Int = (lanes[lane].runningByService[check.service] ?? 1) - 1
-            lanes[lane].runningByService[check.service] = others > 0 ? others : nil
-            return check.id
-        }
-        return nil
+        guard let check = checks.removeValue(forKey: run) else { return nil }
+        admitted += lanes[check.lane].stacks.release(run)
+        for next in lanes[check.lane].services.release(run) { claim(next) }
+        return check.id
+    }
+
+    private mutating func claim(_ run: UInt64) {
+        guard let check = checks[run] else { return }
+        if lanes[check.lane].stacks.claim(run, for: check.owner) == .granted { admitted.append(run) }
     }
 }

@@ -90,13 +90,15 @@ package struct ProbeTarget: Sendable, Equatable {
     /// `web.1`, for the log.
     package var name: String
     package var serviceID: ObjectID
+    package var stack: String?
     package var location: Location
     package var settings: ProbeSettings
 
     var isExternal: Bool { if case .external = location { true } else { false } }
     var containerID: String? { if case .container(let id, _, _) = location { id } else { nil } }
 
-    package init(name: String, serviceID: ObjectID, location: Location, settings: ProbeSettings) {
+    package init(name: String, serviceID: ObjectID, stack: String? = nil, location: Location, settings: ProbeSettings) {
+        self.stack = stack
         (self.name, self.serviceID, self.location, self.settings) = (name, serviceID, location, settings)
     }
 }

@@ -1,12 +1,14 @@
 package import BuildPlanning
 import ContainerdRuntime
 import Glibc
-import SwarmCore
+import HostSystem
+package import SwarmCore
 import Synchronization
 
 /// A build that the node has accepted. Its place in the queue and its files go when the last reference does.
 package final class BuildJob: Sendable {
     package let options: BuildOptions
+    package let owner: PoolOwner
     let id: String
     let folder: String
     /// The cgroup of its `RUN` steps.
@@ -14,12 +16,12 @@ package final class BuildJob: Sendable {
     /// Set once the ignored files of an uploaded context are gone, which the Dockerfile may be among.
     let dockerfile = Mutex<String?>(nil)
     private let room: BuildRoom
-    private let release: @Sendable () async -> Void
+    private let place: AsyncPool.Place
 
     var contextFolder: String { folder + "/context" }
 
-    init(_ options: BuildOptions, _ settings: Builder.Settings, release: @escaping @Sendable () async -> Void) {
-        (self.options, self.release, room) = (options, release, settings.room)
+    init(_ options: BuildOptions, _ settings: Builder.Settings, owner: PoolOwner, place: AsyncPool.Place) {
+        (self.options, self.owner, self.place, room) = (options, owner, place, settings.room)
         // It names a network namespace too, so it has the form of a container's ID.
         id = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
         folder = settings.directory + "/jobs/" + id.prefix(16)
@@ -27,7 +29,7 @@ package final class BuildJob: Sendable {
     }
 
     deinit {
-        Task { [folder, controlGroup, release] in
+        Task { [folder, controlGroup, place] in
             try? await BlockingWork.run {
                 Files.remove(folder)
                 // runc removes the cgroup unless it was killed.
@@ -35,7 +37,7 @@ package final class BuildJob: Sendable {
                     unsafe rmdir("/sys/fs/cgroup/\(hierarchy)/\(controlGroup)")
                 }
             }
-            await release()
+            place.release()
         }
     }
 

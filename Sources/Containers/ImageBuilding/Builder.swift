@@ -9,8 +9,6 @@ import SwarmModel
 ///
 /// Each stack has a cache of its own, so that no stack can read or poison another's. Builds that share one take turns.
 package actor Builder {
-    package static let maximumJobs = 16
-    package static let maximumRunning = 4
     package static let maximumHours = 2
 
     package struct Settings: Sendable {
@@ -35,9 +33,14 @@ package actor Builder {
 
     private let settings: Settings
     private let cacheTurns = Turnstile(limit: 1)
-    private let runningTurns = Turnstile(limit: Builder.maximumRunning)
+    private let accepted = AsyncPool(
+        PoolLimits("running and waiting builds on this node", places: 36, share: 16, reserved: 4, hold: nil))
+    /// A build's time limit includes its wait.
+    private let running = AsyncPool(
+        PoolLimits(
+            "builds on this node", places: 5, share: 2, reserved: 1, adminShare: 4, queue: 16,
+            wait: .seconds(Builder.maximumHours * 3600), hold: nil))
     private let version = BuildahVersion()
-    private var jobs = 0
     /// By cache: the builds that use it or wait for it.
     private var users: [String: Int] = [:]
     private var cleanup: Task<Void, Never>?
@@ -59,13 +62,9 @@ package actor Builder {
 
     private nonisolated var caches: String { settings.directory + "/cache" }
 
-    package func accept(_ options: BuildOptions) async throws(SwarmError) -> BuildJob {
+    package func accept(_ options: BuildOptions, for owner: PoolOwner) async throws(SwarmError) -> BuildJob {
         try await version.check()
-        guard jobs < Self.maximumJobs else {
-            throw SwarmError(.resourceExhausted, "this node has \(jobs) builds running or waiting: try again later")
-        }
-        jobs += 1
-        let job = BuildJob(options, settings) { await self.release() }
+        let job = BuildJob(options, settings, owner: owner, place: try accepted.take(for: owner))
         await removeLeftovers()
         try Files.makeFolder(job.folder)
         return job
@@ -77,8 +76,6 @@ package actor Builder {
             cleanup ?? Task { [settings] in try? await BlockingWork.run { Files.remove(settings.directory + "/jobs") } }
         await cleanup?.value
     }
-
-    private func release() { jobs -= 1 }
 
     package func run(_ job: BuildJob, images: BuildImageStore, on node: any BuildNode) async throws -> BuiltImage {
         try await settings.room.run(job, images: images, on: node) { try await self.runInTurn(job, images, node) }
@@ -96,10 +93,11 @@ package actor Builder {
         }
         if mustWait { try await node.report("Waiting for another build that uses the same cache\n") }
         let (store, reserve) = (BuildahStore(folder: caches + "/" + cache), ReserveGuard(caches, images.directory))
+        let tell: @Sendable (PoolWait) async -> Void = { try? await node.report("The build is \($0)\n") }
         return try await withThrowingTaskGroup(of: BuiltImage?.self) { group in
             group.addTask {
                 try await self.cacheTurns.pass(cache) { () throws(SwarmError) in
-                    try await self.runningTurns.pass("") { () throws(SwarmError) in
+                    try await self.running.run(for: job.owner, telling: tell) { () throws(SwarmError) in
                         try await reserve.run("the build") { () throws(SwarmError) in
                             try await self.build(job, in: store, images, node)
                         }

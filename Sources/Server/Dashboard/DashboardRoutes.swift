@@ -1,4 +1,5 @@
 package import EngineHTTP
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import Store
@@ -9,6 +10,8 @@ import SwarmModel
 package struct DashboardRoutes: Sendable {
     private let source: any DashboardSource
     private let feed: ClusterFeed
+    private let watches = AsyncPool(
+        PoolLimits("watch streams of this manager", places: 416, share: 256, reserved: 32, hold: nil))
     private let usage: UsageCollector
     private let map: MapCollector
 
@@ -45,17 +48,16 @@ package struct DashboardRoutes: Sendable {
     private func watch(_ request: Request) async throws -> Response {
         // The first snapshot then has every change that was acknowledged before the request.
         _ = try await source.read()
-        guard await !feed.isFull else {
-            throw APIError(
-                .serviceUnavailable,
-                "this manager serves at most \(ClusterFeed.maximumClients) watch streams: close some dashboards, or "
-                    + "use another manager")
+        let place: AsyncPool.Place
+        do { place = try watches.take(for: request.principal.poolOwner) } catch {
+            throw APIError(.serviceUnavailable, error.message)
         }
         let audience = Audience(stacks: request.visibleStacks, seesOutput: request.principal.has(.logs))
         // The second header keeps nginx from holding lines back.
         return Response(
             .ok, headers: ["Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no"],
             body: .stream { writer in
+                defer { place.release() }
                 try await feed.follow(audience, disconnect: writer.abort) { try await writer.write($0) }
             })
     }

@@ -29,7 +29,9 @@ extension EngineRoutes {
             return try Self.json(Self.detail(image, comment: last?.comment ?? ""))
         }
         router.on(.POST, "/images/create", access: .operator) { request in
-            guard request.value("fromSrc") == "-" else { return try pull(request) }
+            guard request.value("fromSrc") == "-" else {
+                return try PullOwner.local.withValue(request.principal.poolOwner) { try pull(request) }
+            }
             try request.requireHostAccess(to: "import an image")
             return try await importImage(request)
         }

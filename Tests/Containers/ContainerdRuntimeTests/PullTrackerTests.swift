@@ -17,6 +17,10 @@ import Testing
         #expect([progress.bytes, progress.totalBytes] == [130, 300])
         #expect([progress.extractedLayers, progress.layers] == [1, 3])
         #expect(await tracker.progress(of: "app:1") == nil)
+        await tracker.noteWait(of: "lease")
+        #expect(await tracker.progress(of: "app" + digest)?.isWaiting == nil)
+        await tracker.record(ImageProgress(status: "Download complete", id: "b"), of: "lease")
+        #expect(await tracker.progress(of: "app" + digest)?.isWaiting == true)
         await tracker.end("lease")
         #expect(await tracker.progress(of: "app" + digest) == nil)
     }

@@ -30,12 +30,12 @@ import Testing
 
     private mutating func set(
         _ id: String = "a", _ readiness: Readiness, _ options: [String: String] = ["tcp": "80"], service: String = "s",
-        for purpose: ProbePurpose = .readiness
+        stack: String? = nil, for purpose: ProbePurpose = .readiness
     ) throws {
         let prefix = purpose == .readiness ? "com.swarmd.ready." : "com.swarmd.primary."
         let labels = Dictionary(uniqueKeysWithValues: options.map { (prefix + $0.key, $0.value) })
         let target = ProbeTarget(
-            name: id, serviceID: service, location: .container(id: id, namespace: nil, addresses: []),
+            name: id, serviceID: service, stack: stack, location: .container(id: id, namespace: nil, addresses: []),
             settings: try #require(ProbeSettings(ServiceOptions(labels: labels), for: purpose)))
         send(.changed(.set(id: id, target, readiness)))
     }
@@ -207,6 +207,13 @@ import Testing
             answer(.passed)
         }
         #expect(probed.count == 200 && !probed.contains("a99") && reports.isEmpty)
+    }
+
+    @Test mutating func `one stack's hanging commands leave room for another stack`() throws {
+        for number in 0..<100 { try set("a\(number)", .ready, ["cmd": "sleep 99"], service: "a\(number)", stack: "a") }
+        #expect(running.count == ProbeQueue.commandsMax)
+        try set("b", .ready, ["cmd": "true"], service: "b", stack: "b")
+        #expect(running.values.contains { $0.container == "b" })
     }
 
     @Test(arguments: ["tcp", "cmd"])

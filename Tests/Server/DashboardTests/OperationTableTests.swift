@@ -11,7 +11,8 @@ import Testing
     @discardableResult
     private mutating func add(_ id: String, _ action: OperationOrder.Action, by name: String = "a") -> SwarmError.Code?
     {
-        let caller = Principal(.daemon, role: .deployer, credential: .token(id: name, name: name))
+        let caller = Principal(
+            .daemon, role: .admin, credential: .token(id: id, name: id), stacks: name == "admin" ? nil : [name])
         do {
             try table.add(StackOperation(id: id, action: action, stack: "shop", caller: caller, startedAt: .zero))
         } catch {
@@ -30,9 +31,9 @@ import Testing
         #expect(table.all.map(\.state) == [.running, .stopped, .failed])
     }
 
-    @Test mutating func `one caller cannot take all places`() {
-        for name in ["a", "b", "c"] { for index in 0..<6 { add("\(name)\(index)", .check, by: name) } }
-        #expect(table.all.map { $0.id.prefix(1) }.joined() == "aaaabbbb")
+    @Test mutating func `a team cannot take all places with many tokens, and one is left for an admin`() {
+        for name in ["x", "y", "z", "admin"] { for index in 0..<6 { add("\(name)\(index)", .check, by: name) } }
+        #expect(table.all.map { $0.id.prefix(1) }.joined() == "xxxxyyyya")
     }
 
     @Test mutating func `plans and checks do not push a deployment's result out`() {

@@ -1,3 +1,4 @@
+import SwarmCore
 import Testing
 
 @testable import SwarmDaemon
@@ -15,5 +16,23 @@ import Testing
         let removes = operations.begin() != nil
         #expect(removes, "what is to be removed still is")
         #expect(!operations.isMaking, "nobody waits for a removal")
+    }
+
+    @Test func `a stack whose operations hang leaves room for another`() {
+        var operations = ContainerOperations()
+        for _ in 0..<100 { operations.append({}, to: .start, for: PoolOwner(stack: "shop")) }
+        var begun: [UInt64] = []
+        while let next = operations.begin() { begun.append(next.claim) }
+        #expect(begun.count == 16)
+        operations.append({}, to: .create, for: PoolOwner(stack: "bank"))
+        while let next = operations.begin() { begun.append(next.claim) }
+        #expect(begun.count == 17)
+        var ended = 0
+        while let claim = begun.popLast() {
+            operations.end(claim)
+            ended += 1
+            while let next = operations.begin() { begun.append(next.claim) }
+        }
+        #expect(ended == 101 && !operations.isMaking)
     }
 }

@@ -54,6 +54,7 @@ struct PullWatch {
         // A registry and a digest would push the numbers off the screen.
         let name: Substring = pull.image.prefix { $0 != "@" }.split(separator: "/").last ?? ""
         return "pulling \(name) on \(pull.node): \(state)"
+            + (progress.isWaiting == true ? ", waiting for other downloads on that node" : "")
             + (pulls.count > 1 ? " (slowest of \(pulls.count) nodes)" : "")
     }
 }

@@ -6,6 +6,7 @@ package import SwarmModel
 extension AgentMachine {
     /// Nil for a standalone container.
     package func task(inContainer id: String) -> SwarmTask? { taskIDsByContainer[id].flatMap { tasks[$0] } }
+    package func stack(ofTask id: ObjectID) -> String? { tasks[id]?.serviceLabels?[StackLabel.namespace] }
 
     /// Nil unless the task takes traffic.
     package func servingContainer(ofTask id: ObjectID) -> String? {

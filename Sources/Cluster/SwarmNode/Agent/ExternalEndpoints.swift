@@ -38,7 +38,8 @@ struct ExternalEndpoints: Sendable {
                 continue
             }
             let target = ProbeTarget(
-                name: endpoint.taskName, serviceID: id, location: .external(address), settings: settings)
+                name: endpoint.taskName, serviceID: id, stack: service?.stack, location: .external(address),
+                settings: settings)
             guard targets.updateValue(target, forKey: endpoint.taskID) != target else { continue }
             var readiness: Readiness = excluded.contains(endpoint.taskID) ? .notReady : .ready
             if isNew {

@@ -31,7 +31,7 @@ extension AgentMachine {
             }
         let addresses: [String] = probeAddresses(of: owner.task, owner.containerID)
         let target = ProbeTarget(
-            name: task.displayName, serviceID: task.serviceID ?? "",
+            name: task.displayName, serviceID: task.serviceID ?? "", stack: stack(ofTask: id),
             location: .container(id: machine.containerID, namespace: namespace, addresses: addresses),
             settings: settings)
         guard purpose == .readiness else {

@@ -47,7 +47,8 @@ struct ContentWriter: Sendable {
         total: Int64, expected: String?, labels: [String: String],
         produce: @escaping @Sendable (IngestSink) async throws -> Void
     ) async throws(SwarmError) -> Written {
-        let reference = "ingest-" + (expected ?? String(UInt64.random(in: 0 ... .max), radix: 36))
+        // Not the digest: containerd locks a reference, and two stacks may fetch one blob at the same time.
+        let reference = "ingest-" + String(UInt64.random(in: 0 ... .max), radix: 36)
         let sink = IngestSink(reference: reference, hashes: expected == nil)
         do {
             try await exchange(sink, total: total, expected: expected, labels: labels, produce: produce)

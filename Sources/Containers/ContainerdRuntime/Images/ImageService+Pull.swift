@@ -1,5 +1,6 @@
 import ContainerdAPI
 import Execution
+import HostSystem
 import Logging
 package import Ports
 import RegistryClient
@@ -264,8 +265,14 @@ struct ImagePull: Sendable {
     }
 
     private func download(_ layer: BlobDescriptor) async throws(SwarmError) {
-        try await service.blobTurns.pass(layer.digest) { () async throws(SwarmError) in
-            try await service.downloadTurns.pass("") { () async throws(SwarmError) in
+        let tell: @Sendable (PoolWait) async -> Void = { _ in
+            await service.pullTracker.noteWait(of: lease)
+            await report(ImageProgress(status: "Waiting for other downloads", id: layer.shortID))
+        }
+        try await service.blobTurns.pass(PullOwner.key(layer.digest)) { () async throws(SwarmError) in
+            try await service.downloads.run(for: PullOwner.current, telling: tell) { () async throws(SwarmError) in
+                await service.pullTracker.record(
+                    ImageProgress(status: "Downloading", id: layer.shortID, current: 0), of: lease)
                 let written = try await source.store(layer, with: writer) { await track($0) }
                 await track(
                     ImageProgress(

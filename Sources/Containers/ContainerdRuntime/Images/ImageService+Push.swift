@@ -1,4 +1,5 @@
 import ContainerdAPI
+import HostSystem
 package import Ports
 import RegistryClient
 import SwarmCore
@@ -143,7 +144,7 @@ private struct ImagePush: Sendable {
     }
 
     private func send(_ layer: BlobDescriptor, _ id: String) async throws(SwarmError) {
-        try await service.uploadTurns.pass("") { () async throws(SwarmError) in
+        try await service.uploads.run(for: .admin) { () async throws(SwarmError) in
             let (content, report) = (content, report)
             let isNew = try await repository.upload(layer) {
                 let meter = ProgressMeter("Pushing", id, total: layer.size, report: report)

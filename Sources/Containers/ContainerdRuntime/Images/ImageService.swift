@@ -54,14 +54,17 @@ package actor ImageService {
     nonisolated let taskPulls = TaskPulls()
     nonisolated let documents = DocumentCache()
     nonisolated let usage = ImageUsage()
-    /// One download of a blob at a time, whichever images it belongs to.
+    /// One download of a blob at a time for each owner, whichever images it belongs to.
     nonisolated let blobTurns = Turnstile(limit: 1)
-    nonisolated let downloadTurns = Turnstile(limit: ImageService.downloadsMax)
-    nonisolated let uploadTurns = Turnstile(limit: ImageService.uploadsMax)
-    /// Layers that are uploaded at the same time, over all pushes.
-    static let uploadsMax = 5
-    /// Layers that are downloaded at the same time, over all pulls.
-    static let downloadsMax = 3
+    nonisolated let downloads = AsyncPool(
+        PoolLimits(
+            "downloads of layers on this node", places: 10, share: 3, reserved: 1, queue: 4096,
+            wait: .seconds(24 * 3600), hold: .seconds(12 * 3600)))
+    /// Only admins push.
+    nonisolated let uploads = AsyncPool(
+        PoolLimits(
+            "uploads of layers on this node", places: 5, share: 5, reserved: 0, queue: 4096, wait: .seconds(24 * 3600),
+            hold: .seconds(12 * 3600)))
 
     /// Resolved images by canonical name, so that starting a task of a known image asks nobody.
     private var resolved: [String: ResolvedImage] = [:]

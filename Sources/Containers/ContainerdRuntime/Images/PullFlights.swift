@@ -1,7 +1,8 @@
+import HostSystem
 import Ports
 import SwarmCore
 
-/// The pulls under way: one for each reference, however many ask for it.
+/// The pulls under way: one for each reference and `PullOwner`, however many ask for it.
 ///
 /// Who comes later sees the progress from then on and shares the result; a pull that nobody waits for is cancelled.
 actor PullFlights {
@@ -26,7 +27,7 @@ actor PullFlights {
     ) -> AsyncThrowingStream<ImageProgress, any Error> {
         let (stream, continuation) = AsyncThrowingStream<ImageProgress, any Error>.makeStream(
             bufferingPolicy: .bufferingNewest(Self.messagesMax))
-        Task { await board(key, continuation, pull) }
+        Task { await board(PullOwner.key(key), continuation, pull) }
         return stream
     }
 

@@ -13,6 +13,7 @@ package actor PullTracker {
         /// By the layer's short ID.
         var received: [String: Int64] = [:]
         var extracted: Int = 0
+        var hasWaited: Bool = false
     }
 
     /// Sizes come from a manifest, so their sum could overflow without a limit.
@@ -32,6 +33,8 @@ package actor PullTracker {
         pulls[lease]?.received[layer] = step.current ?? .max
     }
 
+    func noteWait(of lease: String) { pulls[lease]?.hasWaited = true }
+
     func end(_ lease: String) { pulls[lease] = nil }
 
     /// Nil unless the image's layers are being downloaded or extracted.
@@ -44,6 +47,8 @@ package actor PullTracker {
             progress.totalBytes += size
             progress.bytes += min(pull.received[layer.shortID] ?? 0, size)
         }
+        let isIdle: Bool = pull.received.values.allSatisfy { $0 == .max }
+        if pull.hasWaited, isIdle, progress.bytes < progress.totalBytes { progress.isWaiting = true }
         return progress
     }
 }

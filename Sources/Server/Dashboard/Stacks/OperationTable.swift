@@ -48,14 +48,15 @@ struct StackOperation: Sendable {
 
 /// The operations that run on one manager, and the last ones that have ended.
 struct OperationTable: Sendable {
-    static let maximumRunning: Int = 8
-    static let maximumRunningForCaller: Int = 4
     static let keptChanges: Int = 100
     /// Plans can be large, and are read at once.
     static let keptPlans: Int = 16
 
     /// Those that have ended are in the order of their ends.
     private(set) var all: [StackOperation] = []
+    /// A process has its own time limit.
+    private var pool = SharedPool<String>(
+        PoolLimits("the dashboard's operations on this manager", places: 9, share: 4, reserved: 1, hold: nil))
 
     subscript(id: String) -> StackOperation? { all.first { $0.id == id } }
 
@@ -67,14 +68,8 @@ struct OperationTable: Sendable {
                 .conflict,
                 "\(other.caller) is changing stack \(stack): wait for that operation, or stop it. Nothing was changed")
         }
-        let running: [StackOperation] = all.filter { $0.state == .running }
-        guard running.count < Self.maximumRunning,
-            running.count(where: { $0.caller.author == new.caller.author }) < Self.maximumRunningForCaller
-        else {
-            throw SwarmError(
-                .unavailable,
-                "a manager runs at most \(Self.maximumRunning) operations at a time, and "
-                    + "\(Self.maximumRunningForCaller) for one caller: try again when one has ended")
+        if let wait = pool.take(new.id, for: new.caller.poolOwner) {
+            throw SwarmError(.unavailable, wait.refusal.message)
         }
         all.append(new)
     }
@@ -84,6 +79,7 @@ struct OperationTable: Sendable {
     }
 
     mutating func finish(_ id: String, _ report: JSONValue) {
+        pool.release(id)
         guard let index = all.firstIndex(where: { $0.id == id }) else { return }
         var ended: StackOperation = all.remove(at: index)
         let isChange: Bool = ended.action.changesSwarm

@@ -6,7 +6,6 @@ import SwarmCore
 /// It compares copies of the store at intervals, so a commit costs nothing extra, and a burst of commits becomes one
 /// line. Each line is encoded once for all clients that may see the same. Without clients it holds no state.
 actor ClusterFeed {
-    static let maximumClients = 256
     static let interval: Duration = .milliseconds(150)
     static let heartbeatInterval: Duration = .seconds(5)
     /// A client that takes longer for one part is disconnected.
@@ -38,14 +37,12 @@ actor ClusterFeed {
 
     init(_ source: any DashboardSource) { self.source = source }
 
-    var isFull: Bool { clients.count >= Self.maximumClients }
-
     /// Returns when the task is cancelled or the node is no manager any more.
     func follow(
         _ audience: Audience, disconnect: @escaping @Sendable () -> Void,
         send: @Sendable (ByteBuffer) async throws -> Void
     ) async throws {
-        guard let view = await source.view(), !isFull else { return }
+        guard let view = await source.view() else { return }
         publish(view, after: .zero)
         let (wakes, wake) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         lastClient += 1

@@ -11,7 +11,7 @@ package import SwarmCore
 package final class PrometheusClient: Sendable {
     package static let maximumResponseBytes: Int = 256 << 10
     /// For one call of ``totals(of:)``.
-    private static let maximumConcurrentQueries: Int = 8
+    private static let limits = PoolLimits("queries", places: 16, share: 8, reserved: 0, queue: .max, hold: nil)
 
     private let http: HTTPClient
     private let request: HTTPClientRequest
@@ -34,20 +34,26 @@ package final class PrometheusClient: Sendable {
     deinit { http.shutdown { _ in } }
 
     /// The sum of each query's values. All queries together take at most twice the timeout.
-    package func totals(of queries: Set<String>) async -> [String: Result<Double, SwarmError>] {
+    ///
+    /// `stacks` has the stack whose share a query uses.
+    package func totals(
+        of queries: Set<String>, stacks: [String: String] = [:]
+    ) async -> [String: Result<Double, SwarmError>] {
         let lastStart: ContinuousClock.Instant = .now + timeout
         let skipped = SwarmError(.deadlineExceeded, "other queries took too long, so this one did not run")
         return await withTaskGroup(of: (String, Result<Double, SwarmError>).self) { group in
             var results: [String: Result<Double, SwarmError>] = [:]
             // Slow queries must not hold back the same others in every round.
-            for (index, query) in queries.shuffled().enumerated() {
-                if index >= Self.maximumConcurrentQueries, let (done, result) = await group.next() {
-                    results[done] = result
+            var pool = SharedPool<String>(Self.limits)
+            var next: [String] = queries.shuffled().filter { pool.claim($0, for: .init(stack: stacks[$0])) == .granted }
+            while true {
+                for query in next {
+                    group.addTask { (query, .now < lastStart ? await self.total(of: query) : .failure(skipped)) }
                 }
-                group.addTask { (query, .now < lastStart ? await self.total(of: query) : .failure(skipped)) }
+                guard let (query, result) = await group.next() else { return results }
+                results[query] = result
+                next = pool.release(query)
             }
-            for await (query, result) in group { results[query] = result }
-            return results
         }
     }
 

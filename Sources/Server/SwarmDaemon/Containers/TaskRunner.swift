@@ -1,5 +1,6 @@
 import ContainerdRuntime
 import Execution
+import HostSystem
 import Logging
 import Monitoring
 import Ports
@@ -38,8 +39,10 @@ final class TaskRunner {
         switch effect {
         case .ensureImage(let task, let image, let auth):
             // Not queued: a slow registry must not delay other tasks.
-            run(task, .ensureImage, in: nil) { () throws(SwarmError) in
-                try await runtime.ensureImage(image, registryAuth: auth)
+            run(task, .ensureImage, in: nil) { [owner = owner(of: task)] () throws(SwarmError) in
+                try await PullOwner.run(for: owner) { () throws(SwarmError) in
+                    try await runtime.ensureImage(image, registryAuth: auth)
+                }
                 return .imageReady
             }
         case .createContainer(let task, let asked):
@@ -119,6 +122,8 @@ final class TaskRunner {
         }
     }
 
+    private func owner(of task: ObjectID) -> PoolOwner { PoolOwner(stack: driver.machine?.agent.stack(ofTask: task)) }
+
     private func claims(of task: ObjectID) -> [VolumeClaim] { driver.machine?.agent.volumeClaims(ofTask: task) ?? [] }
 
     private func restoreAndStart(_ task: ObjectID, _ id: String, of generation: Int) async {
@@ -173,15 +178,15 @@ final class TaskRunner {
             await driver.step(.agent(.task(task, result)), of: generation)
         }
         guard let queue else { return _ = Task { await job() } }
-        operations.append(job, to: queue)
+        operations.append(job, to: queue, for: owner(of: task))
         startOperations()
     }
 
     private func startOperations() {
-        while let (queue, operation) = operations.begin() {
+        while let (claim, operation) = operations.begin() {
             Task {
                 await operation()
-                operations.end(queue)
+                operations.end(claim)
                 startOperations()
             }
         }

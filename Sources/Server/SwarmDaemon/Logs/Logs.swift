@@ -17,10 +17,10 @@ final class Logs {
 
     /// Limits the reads from one node that return at once, and so the text that is in transit from it.
     private struct RemoteReads {
-        static let runningMax = 8
-        var running = 0
+        var pool = SharedPool<Int>(
+            PoolLimits("reads of logs from a node", places: 12, share: 8, reserved: 0, queue: .max, hold: nil))
         /// At most `LogGatherer.asksPerNodeMax` for each client.
-        var waiting: [CheckedContinuation<SwarmError?, Never>] = []
+        var waiting: [Int: CheckedContinuation<SwarmError?, Never>] = [:]
     }
 
     private let context: NodeContext
@@ -29,6 +29,7 @@ final class Logs {
     private var watchers: [ObjectID: [Int: AsyncStream<Void>.Continuation]] = [:]
     private var lastWatcher = 0
     private var remoteReads: [ObjectID: RemoteReads] = [:]
+    private var lastRead = 0
 
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
@@ -129,38 +130,43 @@ final class Logs {
             let waits = ask.patience > .zero
             let isDown = machine.store.isNodeDown(node)
             let limit = isDown ? Self.downNodeTimeout : Self.answerTimeout
-            if !waits { try await beginRead(of: node) }
+            let labels = ask.wants.first.flatMap { machine.store.tasks[$0.task]?.serviceLabels }
+            let read: Int? = waits ? nil : try await beginRead(of: node, in: labels?[StackLabel.namespace])
             let answer: [UInt8]
             do throws(SwarmError) {
                 answer = try await session.links.call(
                     call, to: route, needsManager: false, timeout: ask.patience + limit)
             } catch {
-                if !waits { endRead(of: node, error) }
+                if let read { endRead(read, of: node, error) }
                 throw error
             }
-            if !waits { endRead(of: node, nil) }
+            if let read { endRead(read, of: node, nil) }
             return .success(try kind.response.decode(answer))
         } catch { return .failure(error) }
     }
 
-    private func beginRead(of node: ObjectID) async throws(SwarmError) {
-        guard remoteReads[node, default: RemoteReads()].running >= RemoteReads.runningMax else {
-            remoteReads[node, default: RemoteReads()].running += 1
-            return
-        }
-        let failure = await withCheckedContinuation { remoteReads[node, default: RemoteReads()].waiting.append($0) }
+    private func beginRead(of node: ObjectID, in stack: String?) async throws(SwarmError) -> Int {
+        lastRead += 1
+        let read: Int = lastRead
+        let outcome = remoteReads[node, default: RemoteReads()].pool.claim(read, for: PoolOwner(stack: stack))
+        guard outcome != .granted else { return read }
+        let failure = await withCheckedContinuation { remoteReads[node, default: RemoteReads()].waiting[read] = $0 }
         if let failure { throw failure }
+        return read
     }
 
-    private func endRead(of node: ObjectID, _ failure: SwarmError?) {
-        guard var reads = remoteReads[node] else { return }
+    private func endRead(_ read: Int, of node: ObjectID, _ failure: SwarmError?) {
+        guard var reads = remoteReads.removeValue(forKey: node) else { return }
         if let failure {
             // The waiting reads would fail in the same way, only later.
-            for waiting in reads.waiting { waiting.resume(returning: failure) }
-            reads.waiting = []
+            for (other, waiting) in reads.waiting.sorted(by: { $0.key < $1.key }) {
+                reads.pool.release(other)
+                waiting.resume(returning: failure)
+            }
+            reads.waiting = [:]
         }
-        if reads.waiting.isEmpty { reads.running -= 1 } else { reads.waiting.removeFirst().resume(returning: nil) }
-        remoteReads[node] = reads.running > 0 ? reads : nil
+        for next in reads.pool.release(read) { reads.waiting.removeValue(forKey: next)?.resume(returning: nil) }
+        if !reads.pool.isEmpty { remoteReads[node] = reads }
     }
 
     // MARK: Answering

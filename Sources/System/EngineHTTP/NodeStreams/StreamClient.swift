@@ -1,3 +1,4 @@
+import HostSystem
 package import SwarmCore
 import Synchronization
 
@@ -5,33 +6,26 @@ import Synchronization
 package final class StreamClient: Sendable {
     let network: any StreamNetwork
     let limits: StreamLimits
-    private let openCount = Mutex(0)
+    private let pool: AsyncPool
 
     package init(_ network: any StreamNetwork, limits: StreamLimits = StreamLimits()) {
         (self.network, self.limits) = (network, limits)
+        pool = AsyncPool(
+            PoolLimits(
+                "this manager's streams to other nodes", places: limits.perManager, share: limits.share,
+                reserved: limits.reserved, adminShare: limits.perManager, hold: nil))
     }
 
-    package var count: Int { openCount.withLock { $0 } }
+    package var count: Int { pool.used }
 
-    /// Opens a stream. Only an urgent one may use the reserved places.
-    package func open(to node: String, isUrgent: Bool) async throws(SwarmError) -> ClientStream {
-        let limit = limits.perManager - (isUrgent ? 0 : limits.reserved)
-        let hasRoom = openCount.withLock { count in
-            guard count < limit else { return false }
-            count += 1
-            return true
-        }
-        guard hasRoom else {
-            throw SwarmError(
-                .resourceExhausted,
-                "this manager already has \(limit) streams to other nodes: close some, or use another manager")
-        }
-        let stream = ClientStream(StreamPath(to: node, self))
+    /// Opens a stream. An urgent one may use the reserved places, and any other uses the owner's share.
+    package func open(
+        to node: String, isUrgent: Bool, for owner: PoolOwner = .noStack
+    ) async throws(SwarmError) -> ClientStream {
+        let stream = ClientStream(StreamPath(to: node, self, try pool.take(for: isUrgent ? .admin : owner)))
         try await stream.open()
         return stream
     }
-
-    func release() { openCount.withLock { $0 -= 1 } }
 }
 
 /// The manager's end of a stream. One task may send while another receives.

@@ -9,6 +9,8 @@ package struct StreamLimits: Sendable {
     package var perManager = 256
     /// How many of those are kept for urgent streams, so that viewers cannot lock out an operator.
     package var reserved = 64
+    /// How many of those one stack gets. Through three managers it cannot fill a node.
+    package var share = 160
     /// Streams that one node serves.
     package var perNode = 512
     /// A waiting call returns after at most this time, and a manager renews each of its streams this often.

@@ -1,3 +1,4 @@
+import HostSystem
 import SwarmCore
 import Synchronization
 
@@ -9,10 +10,12 @@ final class StreamPath: Sendable {
     private let node: String
     private let id: String
     private let lastHop = Mutex<String?>(nil)
+    private let place: AsyncPool.Place
     private let isClosed = Atomic(false)
 
     /// Takes over one of the client's places.
-    init(to node: String, _ client: StreamClient) {
+    init(to node: String, _ client: StreamClient, _ place: AsyncPool.Place) {
+        self.place = place
         var generator = SystemRandomNumberGenerator()
         (self.node, self.client, id) = (node, client, Identifier.random(using: &generator))
     }
@@ -20,7 +23,7 @@ final class StreamPath: Sendable {
     /// If the node does not receive this, it drops the stream when the lease ends.
     func close() {
         guard !isClosed.exchange(true, ordering: .relaxed) else { return }
-        client.release()
+        place.release()
         guard let hop = lastHop.withLock({ $0 }) else { return }
         Task { _ = try? await send(StreamCall(operation: .close, stream: id), through: hop) }
     }

@@ -93,6 +93,20 @@ import Testing
         await #expect(throws: SwarmError(.notFound, "")) { try await stream.receive() }
     }
 
+    @Test func `one stack's streams leave room for another's`() async throws {
+        var limits = TestNetwork.limits
+        limits.share = 1
+        let (client, _) = network.start(limits, Self.echo)
+        let (shop, bank) = (PoolOwner(stack: "shop"), PoolOwner(stack: "bank"))
+        let first = try await client.open(to: "node", isUrgent: false, for: shop)
+        await #expect(throws: SwarmError(.resourceExhausted, "")) {
+            try await client.open(to: "node", isUrgent: false, for: shop)
+        }
+        try await client.open(to: "node", isUrgent: false, for: bank).close()
+        first.close()
+        #expect(client.count == 0)
+    }
+
     @Test func `managers and nodes limit their streams, and keep places for urgent ones`() async throws {
         var limits = TestNetwork.limits
         (limits.perManager, limits.reserved, limits.perNode) = (2, 1, 2)

@@ -122,7 +122,7 @@ final class AutoscaleDriver: DaemonFeature {
     }
 
     private func run(_ round: SamplingRound, under started: Leadership) async {
-        async let queries: [String: Result<Double, SwarmError>] = totals(of: Set(round.queries.values))
+        async let queries: [String: Result<Double, SwarmError>] = totals(of: round.queries)
         let nodes: [ObjectID: NodeSamples] = await calls.callAll(
             TaskSampler.call, on: Array(round.requests.keys), timeout: TaskSampler.timeout,
             totalTimeout: Self.samplingTimeout
@@ -139,10 +139,13 @@ final class AutoscaleDriver: DaemonFeature {
         for (service, step) in steps where leadership == started { await submit(step, for: service) }
     }
 
-    private func totals(of queries: Set<String>) async -> [String: Result<Double, SwarmError>] {
-        guard !queries.isEmpty else { return [:] }
+    private func totals(of byService: [ObjectID: String]) async -> [String: Result<Double, SwarmError>] {
+        guard !byService.isEmpty else { return [:] }
+        let queries: Set<String> = Set(byService.values)
+        var stacks: [String: String] = [:]
+        for (id, query) in byService { stacks[query] = view.store.services[id]?.spec.labels?[StackLabel.namespace] }
         switch prometheus {
-        case .success(let client): return await client.totals(of: queries)
+        case .success(let client): return await client.totals(of: queries, stacks: stacks)
         case .failure(let error): return Dictionary(uniqueKeysWithValues: queries.map { ($0, .failure(error)) })
         }
     }

@@ -48,7 +48,7 @@ enum BuildRoutes {
         guard options.builderImage == nil || options.secrets.values.isEmpty else {
             throw SwarmError(.invalidArgument, "cannot build: a builder image cannot use secrets. Write a Dockerfile")
         }
-        let job = try await builder.accept(options)
+        let job = try await builder.accept(options, for: request.principal.poolOwner)
         let warnings = try await query.warnings + (options.remote == nil ? job.receive(body.context) : [])
         let requirements = try store?.imageRequirements(stack: options.stack)
         let logins = RegistryLoginTable(header: request.head.headers.first(name: "x-registry-config"))
@@ -58,8 +58,8 @@ enum BuildRoutes {
             .ok, headers: Response.jsonHeaders,
             body: .stream { writer in
                 let node = NodeBuild(
-                    api: api, permit: permit, stack: job.options.stack, networkID: network.networkID,
-                    requirements: requirements,
+                    api: api, permit: permit, stack: job.options.stack, owner: job.owner,
+                    networkID: network.networkID, requirements: requirements,
                     ownership: request.principal.stacks == nil ? nil : ownership, logins: logins,
                     writer: isQuiet ? nil : writer)
                 do {

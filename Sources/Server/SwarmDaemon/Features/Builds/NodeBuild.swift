@@ -2,6 +2,7 @@ import Admission
 import BuildPlanning
 import EngineHTTP
 import FoundationEssentials
+import HostSystem
 import ImageBuilding
 import NameService
 import Ports
@@ -14,6 +15,7 @@ struct NodeBuild: BuildNode {
     let api: NodeAPI
     let permit: BuildPermit
     let stack: String?
+    let owner: PoolOwner
     /// Nil for the default bridge.
     let networkID: String?
     /// Nil on a node that is no manager.
@@ -38,8 +40,10 @@ struct NodeBuild: BuildNode {
         if pulls || !isPresent {
             try await report("Pulling \(name)\n")
             do {
-                for try await step in api.images.pull(name, registryAuth: logins.header(for: name))
-                where step.current == nil {
+                let steps = PullOwner.local.withValue(owner) {
+                    api.images.pull(name, registryAuth: logins.header(for: name))
+                }
+                for try await step in steps where step.current == nil {
                     try await report((step.id.map { $0 + ": " } ?? "") + step.status + "\n")
                 }
             } catch let error as SwarmError {

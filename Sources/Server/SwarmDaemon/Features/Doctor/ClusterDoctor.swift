@@ -1,6 +1,7 @@
 import Diagnostics
 import DockerAPI
 import EngineHTTP
+import HostSystem
 import Membership
 import NIOHTTP1
 import Reports
@@ -8,18 +9,17 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Synchronization
 
 /// `GET /swarmd/doctor/cluster`: compares every node with this manager's store, and probes the paths between nodes.
 final class ClusterDoctor: Sendable {
     private static let defaultWait: Duration = .seconds(10)
     private static let maximumWait: Duration = .seconds(300)
-    private static let maximumRuns = 4
     private static let callTimeout: Duration = .seconds(15)
     private static let roundTimeout: Duration = .seconds(120)
 
     private let api: NodeAPI
-    private let runs = Atomic(0)
+    private let runs = AsyncPool(
+        PoolLimits("cluster checks on this manager", places: 4, share: 2, reserved: 1, adminShare: 4, hold: nil))
     private var clock: any NodeClock { api.node.context.clock }
 
     private init(_ api: NodeAPI) { self.api = api }
@@ -27,6 +27,8 @@ final class ClusterDoctor: Sendable {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let doctor = ClusterDoctor(api)
         router.on(.GET, "/swarmd/doctor/cluster", access: .operator) { request in
+            let place: AsyncPool.Place = try doctor.runs.take(for: request.principal.poolOwner)
+            defer { place.release() }
             let report = try await doctor.run(
                 wait: wait(request.value("wait")), node: request.value("node"),
                 asManager: request.value("role") == "manager")
@@ -44,11 +46,6 @@ final class ClusterDoctor: Sendable {
     /// With `node`, probes only its paths. `asManager` then also requires the port that it would need as a manager.
     private func run(wait: Duration, node: ObjectID?, asManager: Bool) async throws -> DoctorReport {
         try await api.node.driver.requireManager()
-        defer { runs.subtract(1, ordering: .relaxed) }
-        guard runs.add(1, ordering: .relaxed).newValue <= Self.maximumRuns else {
-            throw SwarmError(
-                .resourceExhausted, "this manager already runs \(Self.maximumRuns) cluster checks; try again later")
-        }
         // Without a leader the check is needed most. The rounds report that.
         var store = await api.snapshot()
         if let current = try? await api.read() { store = current }

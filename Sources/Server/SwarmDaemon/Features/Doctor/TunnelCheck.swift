@@ -1,15 +1,13 @@
 import Diagnostics
+import HostSystem
 import SwarmCore
 import SwarmModel
-import Synchronization
 
 /// Finds the paths on which no overlay packet arrives, as the manager runs it. ``PathProber`` is the nodes' side.
 ///
 /// An open path costs one round. A path counts as blocked only if both nodes take part in every round, and no frame
-/// arrives in any. One with a silent or older node is unknown, and so are all while too many checks run.
+/// arrives in any. One with a silent or older node is unknown.
 final class TunnelCheck: Sendable {
-    /// A node keeps 16 receivers.
-    private static let maximumRuns = 12
     private static let callTimeout: Duration = .seconds(3)
     /// No round starts later.
     private static let timeLimit: Duration = .seconds(15)
@@ -20,15 +18,20 @@ final class TunnelCheck: Sendable {
 
     private let calls: NodeCalls
     private let clock: any NodeClock
-    private let runs = Atomic<Int>(0)
+    /// A node keeps 16 receivers.
+    private let runs = AsyncPool(
+        PoolLimits("checks of paths on this manager", places: 12, share: 7, reserved: 2, adminShare: 12, hold: nil))
 
     init(_ calls: NodeCalls, _ clock: any NodeClock) { (self.calls, self.clock) = (calls, clock) }
 
     /// `probes` are the paths by the network that carries their frames.
-    func blockedPaths(among probes: [ObjectID: Set<NodePath>]) async -> [BlockedPath] {
+    /// - Throws: if too many checks run.
+    func blockedPaths(
+        among probes: [ObjectID: Set<NodePath>], for owner: PoolOwner
+    ) async throws(SwarmError) -> [BlockedPath] {
         guard !probes.isEmpty else { return [] }
-        defer { runs.subtract(1, ordering: .relaxed) }
-        guard runs.add(1, ordering: .relaxed).newValue <= Self.maximumRuns else { return [] }
+        let place: AsyncPool.Place = try runs.take(for: owner)
+        defer { place.release() }
         return await withTaskGroup(of: [BlockedPath].self) { group in
             for (network, paths) in probes { group.addTask { await self.check(Array(paths), on: network) } }
             var all: [BlockedPath] = []

@@ -6,7 +6,6 @@ import SwarmNode
 /// Orders and renews the edge's certificates while this node leads.
 @NodeLoop
 final class EdgeIssuer {
-    private static let maximumOrders: Int = 8
     private static let interval: Duration = .seconds(1)
     /// A new certificate is worth waiting for an election.
     private static let maximumSaves: Int = 60
@@ -19,6 +18,9 @@ final class EdgeIssuer {
     private let advisor: RenewalAdvisor
     /// By host.
     private var orders: [String: Task<Void, Never>] = [:]
+    /// An order has its own time limit. A host without a place stays due.
+    private var places = SharedPool<String>(
+        PoolLimits("certificate orders", places: 12, share: 8, reserved: 0, hold: nil))
     private var lastCheck: (revision: Int, time: Instant)?
     /// The settings of the last order, and whether it has reached the CA. Until one does, they go one at a time.
     private var lastOrder: (settings: EdgeSettings, wasSent: Bool)?
@@ -60,10 +62,11 @@ final class EdgeIssuer {
         }
         if lastOrder?.settings != settings { (lastOrder, pausedUntil) = (nil, .zero) }
         guard pausedUntil <= context.clock.now() else { return }
-        let limit: Int = lastOrder?.wasSent == true ? Self.maximumOrders : 1
-        for host in queue.due where orders[host] == nil && orders.count < limit {
+        for host in queue.due where orders[host] == nil && (orders.isEmpty || lastOrder?.wasSent == true) {
+            guard places.take(host, for: PoolOwner(stack: state.owners[host]?.first ?? nil)) == nil else { continue }
             orders[host] = Task {
                 await order(host, seen: state.certificates[host], settings)
+                places.release(host)
                 (orders[host], lastCheck) = (nil, nil)
             }
         }

@@ -39,11 +39,18 @@ struct ExplainRoute: DaemonFeature {
                 let report = await RefusalRoute.collect(from: asked, for: request.principal, api)
                 explainer.note(report.refusals, silentNodes: report.silentNodes)
             }
+            var skipped: [Explanation.Finding] = []
             if probesPaths {
                 let probes = try explainer.pathProbes(of: request.capture("name"), kind: kind)
-                explainer.note(await tunnels.blockedPaths(among: probes))
+                do throws(SwarmError) {
+                    explainer.note(try await tunnels.blockedPaths(among: probes, for: request.principal.poolOwner))
+                } catch {
+                    let text: String = "the paths between nodes were not probed: \(error.message)"
+                    skipped = [Explanation.Finding(.info, topic: "network", reason: "paths-not-probed", text)]
+                }
             }
             var explanation = try explainer.explain(request.capture("name"), kind: kind, autoscaling: statuses)
+            explanation.findings += skipped
             if lines == 0 {
                 explanation.removeOutput()
             } else {

@@ -11,19 +11,13 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Synchronization
 
 /// `/swarmd/rehearsal`: plays a change, or a node's death, on a copy of this manager's store.
 struct RehearsalRoutes: DaemonFeature {
     private static nonisolated let maximumBodyBytes: Int = 8 << 20
-    private static nonisolated let maximumRunning: Int = 4
     private static nonisolated let timeout: Duration = .seconds(5)
 
-    private let running: Count = .init()
-
-    private final class Count: Sendable {
-        let value: Atomic<Int> = .init(0)
-    }
+    private let pool = AsyncPool(PoolLimits("rehearsals on this manager", places: 9, share: 4, reserved: 1, hold: nil))
 
     init(_ node: NodeParts) {}
 
@@ -51,12 +45,13 @@ struct RehearsalRoutes: DaemonFeature {
         on store: ObjectStore, for principal: Principal, _ api: NodeAPI,
         _ body: @Sendable (Rehearsal) async -> RehearsalReport
     ) async throws -> Response {
-        defer { running.value.subtract(1, ordering: .relaxed) }
-        guard running.value.add(1, ordering: .relaxed).newValue <= Self.maximumRunning else {
+        let place: AsyncPool.Place
+        do { place = try pool.take(for: principal.poolOwner) } catch {
             var report: RehearsalReport = .init()
-            report.incomplete = "this manager is busy with \(Self.maximumRunning) other rehearsals"
+            report.incomplete = error.message
             return try .report(report)
         }
+        defer { place.release() }
         let loads: [ObjectID: NodeLoad] = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
         let report: RehearsalReport = await withTaskExecutorPreference(BlockingThread(niceness: 5)) {
             var limits: Rehearsal.Limits = .init()

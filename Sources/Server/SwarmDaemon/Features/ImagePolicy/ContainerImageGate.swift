@@ -88,7 +88,8 @@ final class ContainerImageGate {
         for image in reference.digest == nil ? local : [query.image] {
             do {
                 return try await checker.verify(
-                    image, against: requirements, registryAuth: query.registryAuth, stack: query.stack, service: nil)
+                    image, against: requirements, registryAuth: query.registryAuth, stack: query.stack, service: nil,
+                    for: PoolOwner(stack: query.stack))
             } catch { failure = error }
         }
         throw failure

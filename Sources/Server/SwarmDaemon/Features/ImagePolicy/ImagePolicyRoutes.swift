@@ -38,7 +38,8 @@ struct ImagePolicyRoutes: Sendable {
         if !request.principal.covers(stack: spec.labels?[StackLabel.namespace]) {
             try request.requireAllStacks(to: "review the image of a service outside its stacks")
         }
-        try await services.review(spec, registryAuth: request.head.headers.first(name: "x-registry-auth"))
+        try await services.review(
+            spec, registryAuth: request.head.headers.first(name: "x-registry-auth"), for: request.principal.poolOwner)
         return Response(.noContent)
     }
 

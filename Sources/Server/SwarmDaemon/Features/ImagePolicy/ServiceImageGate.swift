@@ -29,7 +29,7 @@ struct ServiceImageGate: Sendable {
         for _ in 0..<Self.maximumVerifications {
             do { return try await write(request, as: principal) } catch {
                 guard error.code == .failedPrecondition,
-                    let verified = try await verify(request, unless: principal.imageApproval)
+                    let verified = try await verify(request, unless: principal.imageApproval, for: principal.poolOwner)
                 else { throw error }
                 (request, principal.imageApproval) = (verified.request, verified.approval)
             }
@@ -38,7 +38,7 @@ struct ServiceImageGate: Sendable {
     }
 
     /// Throws what the creation of this service, or an update to this spec, would throw because of its image.
-    func review(_ spec: ServiceSpec, registryAuth: String?) async throws(SwarmError) {
+    func review(_ spec: ServiceSpec, registryAuth: String?, for owner: PoolOwner) async throws(SwarmError) {
         let store = try await driver.read()
         let stack = spec.labels?[StackLabel.namespace]
         let requirements = try store.imageRequirements(stack: stack)
@@ -50,8 +50,7 @@ struct ServiceImageGate: Sendable {
         case .everything:
             _ = try await checker.verify(
                 image, against: requirements, registryAuth: registryAuth ?? old?.withBoundLogins.registryAuth,
-                stack: stack,
-                service: spec.name)
+                stack: stack, service: spec.name, for: owner)
         }
     }
 
@@ -63,7 +62,7 @@ struct ServiceImageGate: Sendable {
 
     /// Returns nil if the request needs no approval other than the one that it had.
     private func verify(
-        _ request: ControlRequest, unless approval: ImageApproval?
+        _ request: ControlRequest, unless approval: ImageApproval?, for owner: PoolOwner
     ) async throws(SwarmError) -> (request: ControlRequest, approval: ImageApproval)? {
         let store = try await driver.read()
         guard var change = Self.change(of: request, in: store),
@@ -81,7 +80,7 @@ struct ServiceImageGate: Sendable {
         }
         let pinned = try await checker.verify(
             image, against: requirements, registryAuth: change.registryAuth, stack: stack,
-            service: change.spec.name.isEmpty ? nil : change.spec.name)
+            service: change.spec.name.isEmpty ? nil : change.spec.name, for: owner)
         change.spec.taskTemplate.containerSpec?.image = pinned
         return (try await rewritten(request, with: change), requirements.approval(of: pinned))
     }

@@ -51,7 +51,9 @@ enum RemoteTaskRoutes {
         let place = "the container is on node \(container.hostname)"
         guard !container.isNodeDown else { throw APIError(.serviceUnavailable, "\(place), which is down") }
         do {
-            let stream = try await client.open(to: container.nodeID, isUrgent: request.principal.has(.exec))
+            let caller: Principal = request.principal
+            let stream = try await client.open(
+                to: container.nodeID, isUrgent: caller.has(.exec) && caller.stacks == nil, for: caller.poolOwner)
             return try await RequestForwarding(over: stream).forward(request, segments: container.segments)
         } catch let error as SwarmError {
             guard error.code == .unimplemented else {

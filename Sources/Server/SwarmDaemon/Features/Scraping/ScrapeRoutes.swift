@@ -16,7 +16,7 @@ import Synchronization
 final class ScrapeRoutes: Sendable {
     /// Below Prometheus' default, so that it shows the reason.
     private static let timeout: Duration = .seconds(9)
-    /// So that one service that hangs cannot take all of the manager's streams.
+    /// So that one service that hangs cannot take all of its stack's streams.
     private static let maximumPerService: Int = 32
 
     private let view: NodeView
@@ -72,7 +72,8 @@ final class ScrapeRoutes: Sendable {
             response = try await read(page, of: id)
         } else {
             if await view.store.isNodeDown(node) { throw SwarmError(.unavailable, "the task's node is down") }
-            response = try await RequestForwarding(over: streams.open(to: node, isUrgent: false))
+            let owner = PoolOwner(stack: await view.store.services[service]?.spec.labels?[StackLabel.namespace])
+            response = try await RequestForwarding(over: streams.open(to: node, isUrgent: false, for: owner))
                 .forward(request, segments: ["targets", id, page.description])
         }
         // A scraper that stops reading must not hold the page.
@@ -90,11 +91,11 @@ final class ScrapeRoutes: Sendable {
     }
 
     private func read(_ page: HTTPProbeTarget, of id: ObjectID) async throws -> Response {
-        let location: ProbeTarget.Location = try await location(of: id)
+        let (location, owner) = try await location(of: id)
         return try await Deadline.run(within: Self.timeout, "the task") { () async throws(SwarmError) -> Response in
             do {
                 let prober: SocketProber = SocketProber(hostAddresses: { [] })
-                return try await TaskPage.fetch(page, over: prober.connect(to: page.port, at: location))
+                return try await TaskPage.fetch(page, over: prober.connect(to: page.port, at: location), for: owner)
             } catch {
                 let reason: String = (error as? ProbeConnection.Failure)?.reason ?? "\(error)"
                 throw SwarmError(.unavailable, "cannot read \(page): \(reason)")
@@ -102,7 +103,7 @@ final class ScrapeRoutes: Sendable {
         }
     }
 
-    private func location(of id: ObjectID) async throws -> ProbeTarget.Location {
+    private func location(of id: ObjectID) async throws -> (ProbeTarget.Location, PoolOwner) {
         let tasks: TaskList = await view.assignedTasks
         guard let task = tasks.first(where: { $0.id == id }), let container = await view.containerID(ofTask: id),
             let info = try? await context.runtime.inspect(container), info.state == .running, let pid = info.pid
@@ -113,7 +114,8 @@ final class ScrapeRoutes: Sendable {
         let addresses: [String] = (owner.networksAttachments ?? []).compactMap {
             $0.addresses?.first?.address.description
         }
-        return .container(id: container, namespace: namespace, addresses: addresses)
+        let stack: String? = task.serviceLabels?[StackLabel.namespace]
+        return (.container(id: container, namespace: namespace, addresses: addresses), PoolOwner(stack: stack))
     }
 
     /// Prometheus shows only the status line of a failed scrape, so the reason goes there too.

@@ -1,4 +1,5 @@
 import EngineHTTP
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -9,16 +10,22 @@ import Synchronization
 /// One task's page of metrics. It counts against the node's budget until it has been sent.
 final class TaskPage: Sendable {
     private static let maximumBytes: Int = 8 << 20
-    private static let maximumHeldBytes: Int = 64 << 20
     private static let pieceSize: Int = 64 << 10
-    private static let heldBytes: Atomic<Int> = Atomic(0)
+    private static let pool = AsyncPool(
+        PoolLimits(
+            "pages of metrics on this node", unit: .bytes, places: 96 << 20, share: 64 << 20, reserved: 0, hold: nil))
 
     private let bytes: Mutex<[UInt8]> = Mutex([])
+    /// One for each piece.
+    private let places: Mutex<[AsyncPool.Place]> = Mutex([])
+    private let owner: PoolOwner
 
-    deinit { Self.heldBytes.subtract(bytes.withLock { $0.count }, ordering: .relaxed) }
+    private init(_ owner: PoolOwner) { self.owner = owner }
 
     /// Closes the connection. Only cancellation limits the time, and redirects are not followed.
-    static func fetch(_ target: HTTPProbeTarget, over connection: ProbeConnection) async throws -> Response {
+    static func fetch(
+        _ target: HTTPProbeTarget, over connection: ProbeConnection, for owner: PoolOwner = .noStack
+    ) async throws -> Response {
         let socket = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .withConnectedSocket(connection.descriptor) { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -33,7 +40,7 @@ final class TaskPage: Sendable {
             "Connection": "close",
         ]
         let request = HTTPRequestHead(version: .http1_1, method: .GET, uri: target.path, headers: headers)
-        let page: TaskPage = TaskPage()
+        let page: TaskPage = TaskPage(owner)
         let type: String = try await socket.executeThenClose { inbound, outbound in
             try await outbound.write(contentsOf: [.head(request), .end(nil)])
             var given: String = ""
@@ -54,14 +61,14 @@ final class TaskPage: Sendable {
     }
 
     private func append(_ piece: ByteBuffer) throws(SwarmError) {
-        let held: Int = Self.heldBytes.add(piece.readableBytes, ordering: .relaxed).newValue
         let size: Int = bytes.withLock {
             $0 += piece.readableBytesView
             return $0.count
         }
         guard size <= Self.maximumBytes else { throw SwarmError(.resourceExhausted, "the page is larger than 8 MiB") }
-        guard held <= Self.maximumHeldBytes else {
-            throw SwarmError(.resourceExhausted, "the node already holds 64 MiB of pages")
+        while places.withLock({ $0.count }) * Self.pieceSize < size {
+            let place: AsyncPool.Place = try Self.pool.take(for: owner, weight: Self.pieceSize)
+            places.withLock { $0.append(place) }
         }
     }
 

@@ -44,7 +44,11 @@ struct ImageTrial: Sendable {
             var generator = SystemRandomNumberGenerator()
             return try container.request(id: Identifier.randomHex(using: &generator), hostname: hostname)
         }
-        try await runtime.ensureImage(request.image, registryAuth: subject.task.registryAuth)
+        let (image, login): (String, String?) = (request.image, subject.task.registryAuth)
+        let owner = PoolOwner(stack: subject.task.serviceLabels?[StackLabel.namespace])
+        try await PullOwner.run(for: owner) { [runtime] () throws(SwarmError) in
+            try await runtime.ensureImage(image, registryAuth: login)
+        }
         // Tasks of their own, so that a cancellation leaves nothing half made.
         let start = Task<Int, any Error> {
             try await runtime.create(request)
