@@ -39,6 +39,12 @@ is_clean() { [ -z "$(trials; ls "$CLUSTER_DIR/n3/data/volumes/.copies/backups")"
 succeeds volume verify --detach --command 'touch /data/touched; false' wiki_data
 eventually 60 "the verification's container" is_on_trial
 is "its routes" "" "$(cluster ctl 3 exec "$(trials)" ip route)"
+keeper bystander bystander --constraint node.hostname==node3
+await_home bystander >/dev/null
+succeeds volume backup --target local bystander
+succeeds volume verify --command true bystander
+volume_is wiki_data '.Verification != null' || fail "a verification has waited for another stack's"
+succeeds service rm bystander
 daemon=$(<"$CLUSTER_DIR/n3/swarmd.pid")
 kill -9 "$daemon"
 eventually 10 "the daemon's end" test ! -e "/proc/$daemon"
