@@ -64,7 +64,11 @@ package actor Builder {
 
     package func accept(_ options: BuildOptions, for owner: PoolOwner) async throws(SwarmError) -> BuildJob {
         try await version.check()
-        let job = BuildJob(options, settings, owner: owner, place: try accepted.take(for: owner))
+        let place: AsyncPool.Place
+        do { place = try accepted.take(for: owner) } catch {
+            throw SwarmError(.unavailable, "cannot build: \(error.message)")
+        }
+        let job = BuildJob(options, settings, owner: owner, place: place)
         await removeLeftovers()
         try Files.makeFolder(job.folder)
         return job

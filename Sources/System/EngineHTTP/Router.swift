@@ -215,7 +215,9 @@ package struct Router: Sendable {
             }
             var response = Response.error(failure.status, failure.message)
             if failure.status == .unauthorized { response.headers.add(name: "WWW-Authenticate", value: "Bearer") }
-            if failure.status == .tooManyRequests { response.headers.add(name: "Retry-After", value: "1") }
+            if failure.status == .tooManyRequests || failure.status == .serviceUnavailable {
+                response.headers.add(name: "Retry-After", value: "1")
+            }
             return RequestOutcome(response: response, principal: caller, error: failure.message)
         }
     }

@@ -27,7 +27,10 @@ final class ClusterDoctor: Sendable {
     static func add(to router: inout Router, _ api: NodeAPI) {
         let doctor = ClusterDoctor(api)
         router.on(.GET, "/swarmd/doctor/cluster", access: .operator) { request in
-            let place: AsyncPool.Place = try doctor.runs.take(for: request.principal.poolOwner)
+            let place: AsyncPool.Place
+            do throws(SwarmError) { place = try doctor.runs.take(for: request.principal.poolOwner) } catch {
+                throw SwarmError(.unavailable, error.message)
+            }
             defer { place.release() }
             let report = try await doctor.run(
                 wait: wait(request.value("wait")), node: request.value("node"),
