@@ -70,5 +70,10 @@ succeeds volume confirm-retention notes
 succeeds volume pin --snapshot "$requested" timed
 succeeds volume backup timed
 ctl volume backups timed | finds "^$requested .*pinned" || fail "the pinned snapshot: $(ctl volume backups timed)"
+said=$(as "$deployer" ctl volume backup timed 2>&1)
+[[ $said == *"extra backup"* ]] || fail "a deployer's second backup of the day: $said"
+is "the snapshots with the mark" 1 \
+  "$(bare_restic snapshots --json --tag volume=timed | jq '[.[].tags[] | select(startswith("extra="))] | length')"
+is "the pinned, scheduled, counted and extra snapshots" 4 "$(snapshots timed)"
 ctl token rm backups-deployer >/dev/null
 ctl service rm notes reader timed >/dev/null
