@@ -51,7 +51,7 @@ package enum BackupPacing {
             old?.options.backupSchedule != new?.options.backupSchedule
                 || old?.options.backupTarget != new?.options.backupTarget
         else { return }
-        for var record in draft.store.volumes.all where record.series != nil {
+        for var record in draft.store.volumes.withBackups(of: name) {
             for state in record.series ?? [] where state.series.service == name && state.series.isScheduled {
                 let (former, asked): (String?, String?) = (
                     schedule(of: state.series, in: old), schedule(of: state.series, in: new)

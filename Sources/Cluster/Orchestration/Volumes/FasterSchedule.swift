@@ -22,7 +22,8 @@ package struct FasterSchedule: Sendable, Equatable {
 
     package static func all(of spec: ServiceSpec, in store: ObjectStore) -> [FasterSchedule] {
         guard spec.options.backupKeep != nil, spec.options.backupSchedule != nil else { return [] }
-        return store.volumes.all.flatMap { all(of: $0, in: store) }.filter { $0.series.service == spec.name }
+        return store.volumes.withBackups(of: spec.name).flatMap { all(of: $0, in: store) }
+            .filter { $0.series.service == spec.name }
     }
 
     /// What happens once it is confirmed.

@@ -37,7 +37,9 @@ package struct VolumeIndex: Sendable {
     package var all: [TrackedVolume] { records.values.sorted { $0.name < $1.name } }
     package func owned(by node: ObjectID) -> [TrackedVolume] { namesByNode[node].compactMap { records[$0] } }
     /// By name.
-    func withBackups(of service: String) -> [TrackedVolume] { namesBySeries[service].compactMap { records[$0] } }
+    package func withBackups(of service: String) -> [TrackedVolume] {
+        namesBySeries[service].compactMap { records[$0] }
+    }
 
     /// Whether the stack has a service with a `primary.*` probe. A record says so too, because the services of a stack
     /// are removed and created one by one.

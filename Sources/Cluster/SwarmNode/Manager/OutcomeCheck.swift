@@ -5,7 +5,7 @@ import SwarmModel
 
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
-    case tunnels, admission, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
+    case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
     case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
@@ -18,6 +18,13 @@ enum OutcomeCheck: CaseIterable {
         switch self {
         case .tunnels: try TunnelCheck(store: store, principal: principal).check(outcome.actions)
         case .admission: try RequestAdmission(store: store, principal: principal).admit(&outcome, returning: returning)
+        case .entry:
+            try outcome.review { service throws(SwarmError) in
+                let verdict: Verdict = EntryCheck(store: store, principal: principal)
+                    .verdict(on: service, replacing: store.services[service.id], isReturning: returning != nil)
+                if let error = verdict.error { throw error }
+                return verdict.warningLines
+            }
         case .limits:
             guard returning?.needsRoom != false else { return }
             for action in outcome.actions { try LimitCheck(store: store).check(action) }

@@ -32,7 +32,7 @@ struct VolumeRequests {
         } catch {
             throw command.subject.map { SwarmError(error.code, "cannot \($0): \(error.message)") } ?? error
         }
-        if let operation { draft.begin(operation) }
+        if let operation { BackupPacing.begin(operation, isByOperator: principal.role >= .operator, in: &draft) }
         return (draft.actions, operation.map { .operation($0.id) } ?? .done)
     }
 
@@ -51,6 +51,7 @@ struct VolumeRequests {
             return try verification(of: source, on: node, command: command, timeout: timeout)
         case .confirmRetention(let name):
             for change in ShorterRetention.all(of: try record(name), in: store) { change.confirm(in: &draft) }
+            for change in FasterSchedule.all(of: try record(name), in: store) { change.confirm(in: &draft) }
         case .noteCandidates(let name, let nodes, let stack):
             guard store.volumes[name] == nil else { break }
             try requireRoom(for: name)
@@ -98,6 +99,9 @@ struct VolumeRequests {
                 .invalidArgument, "the mode command needs a service that writes to it, and --command of 1 to 4096 bytes"
             )
         }
+        if command != nil, let service {
+            try EntryCheck(store: store, principal: principal).requireCommand(in: service, isVerification: false)
+        }
         // A backup that stops tasks waits for its turn, and one that pauses them begins at once.
         for task in settings.mode == .pause ? group.tasks : [] {
             let answer = DisruptionBudget.answer(
@@ -129,6 +133,9 @@ struct VolumeRequests {
         _ = try group(of: try record(source.volume))
         guard let (service, slot) = writer(of: source.volume, at: source.target) else {
             throw SwarmError(.conflict, "no service writes to it, so there is no image to start. Deploy its service")
+        }
+        if command != nil {
+            try EntryCheck(store: store, principal: principal).requireCommand(in: service, isVerification: true)
         }
         var settings = VolumeVerification(of: service, slot: slot)
         settings.command = command ?? settings.command

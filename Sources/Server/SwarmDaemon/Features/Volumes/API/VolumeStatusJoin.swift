@@ -1,5 +1,6 @@
 import APITypes
 import Orchestration
+import Orchestration
 import Scheduling
 import Store
 import SwarmCore
@@ -118,6 +119,7 @@ struct VolumeStatusJoin {
             .init($0, error: $0.error(withOutput: scope.seesOutput).map(shown))
         }
         status.notes = ShorterRetention.all(of: record, in: store).map(\.text)
+        status.notes? += FasterSchedule.all(of: record, in: store).map(\.text)
         for operation in [status.operation, status.verification] {
             guard let operation, let progress = operation.progress, progress.isWaiting == true else { continue }
             status.notes?.append("the \(operation.action.noun) of \(record.name) is \(progress.activity)")

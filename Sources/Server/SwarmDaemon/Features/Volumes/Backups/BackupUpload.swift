@@ -83,6 +83,7 @@ struct BackupUpload: Sendable {
             volume: source.name, stack: source.stack, mode: settings.mode, operation: job.operation.id, bytes: bytes,
             history: job.histories[source.name]) + (settings.series.map(ResticSnapshot.tags(of:)) ?? [])
             + (settings.isOfMember == true ? [ResticSnapshot.memberTag] : [])
+            + ResticSnapshot.tags(among: settings.extras?[source.name])
     }
 
     /// Returns a warning if it fails: the new snapshots are good all the same.
@@ -91,7 +92,8 @@ struct BackupUpload: Sendable {
             guard let series = settings.series, let keep = item.keep, result.snapshots[item.name] != nil else {
                 return nil
             }
-            return RetentionRule(volume: item.name, series, host: job.swarmID, keep: keep)
+            return RetentionRule(
+                volume: item.name, series, host: job.swarmID, keep: keep, extras: settings.extras?[item.name])
         }
         progress(VolumeProgress("removing old snapshots"))
         do throws(SwarmError) {

@@ -40,13 +40,13 @@ struct SnapshotFinder: Sendable {
 
     init(_ api: NodeAPI) { self.api = api }
 
-    /// The snapshot that the request names, or else the latest. Other stacks' snapshots do not exist for the caller.
+    /// The snapshot that the request names, or else the latest. Those that the caller may not read do not exist.
     func find(_ volume: String, _ request: VolumeRequest, _ scope: VolumeScope) async throws(SwarmError) -> Found {
         let name: String = try Self.targetName(request.target, for: volume, in: scope.store)
-        let all: [ResticSnapshot] = try await snapshotsAndDumps(of: volume, at: name, scope)
-            .filter { scope.principal.covers(stack: $0.stack) }
+        let all: [ResticSnapshot] = scope.snapshots.readable(try await snapshotsAndDumps(of: volume, at: name, scope))
         let choice = SnapshotChoice(
-            scope.store.snapshots(for: volume, among: all), of: "volume \(volume) at backup target \(name)")
+            scope.store.snapshots(for: volume, among: all),
+            of: "volume \(volume) at backup target \(name)" + scope.snapshots.limitation)
         if let id = request.snapshot, id != "latest" {
             guard request.swarm == nil else {
                 throw SwarmError(.invalidArgument, "a snapshot's ID says which swarm made it: leave out --swarm")
@@ -70,9 +70,10 @@ struct SnapshotFinder: Sendable {
     /// All that the caller may see at a target, oldest first.
     func everything(at name: String, _ scope: VolumeScope) async throws(SwarmError) -> [ResticSnapshot] {
         let repository: ResticRepository = try repository(name, in: scope.store)
-        return try await Self.pool(of: name).run(for: scope.principal.poolOwner) { () throws(SwarmError) in
-            try await repository.snapshots(tagged: [[ResticSnapshot.ownTag]])
-        }.filter { scope.principal.covers(stack: $0.stack) }
+        return scope.snapshots.readable(
+            try await Self.pool(of: name).run(for: scope.principal.poolOwner) { () throws(SwarmError) in
+                try await repository.snapshots(tagged: [[ResticSnapshot.ownTag]])
+            })
     }
 
     func repository(_ name: String, in store: ObjectStore) throws(SwarmError) -> ResticRepository {

@@ -21,7 +21,7 @@ enum SnapshotListRoute {
             do throws(SwarmError) {
                 snapshots = try await SnapshotFinder(api).snapshotsAndDumps(of: volume, at: target, scope)
             } catch { failure = error }
-            snapshots = store.snapshots(for: volume, among: snapshots.filter { principal.covers(stack: $0.stack) })
+            snapshots = store.snapshots(for: volume, among: scope.snapshots.readable(snapshots))
             var results: [BackupResult] = record?.backups ?? []
             if failure == nil, principal.stacks == nil, store.volumes.activeOperation(on: volume) == nil,
                 let last = results.lastIndex(where: { $0.error == nil }), let id = results[last].snapshot,
