@@ -168,6 +168,7 @@ extension StackPlan {
         labels: (Spec) -> [String: String]?
     ) {
         let known = Dictionary(existing.map { (name($0), $0) }) { first, _ in first }
+        let versions = Dictionary(grouping: existing) { StackVersions.base(name($0), labels($0)) }
         for spec in wanted {
             if let old = known[name(spec)] {
                 let fields = Self.fields(kind, from: old, to: spec)
@@ -179,7 +180,7 @@ extension StackPlan {
                 continue
             }
             let base = StackVersions.base(name(spec), labels(spec))
-            let before = existing.filter { StackVersions.base(name($0), labels($0)) == base }
+            let before = versions[base, default: []]
                 .max { StackVersions.number(name($0), of: base) < StackVersions.number(name($1), of: base) }
             guard let before else {
                 changes.append(Change(kind: kind, name: name(spec), action: .create))
