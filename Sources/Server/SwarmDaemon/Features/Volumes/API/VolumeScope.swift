@@ -60,13 +60,15 @@ struct VolumeScope: Sendable {
 
     /// Whether the volume shares tasks with what the caller may not see, so that messages about it may name that.
     func isShared(_ name: String) -> Bool {
-        guard principal.stacks != nil else { return false }
-        return store.volumes.users(of: name).contains { user in
-            !includes(service: user.service)
-                || store.volumes.mounts(of: user.service).contains { mount in
-                    store.volumes[mount.name(inSlot: user.slot ?? 1)].map { !principal.covers(stack: $0.stack) } == true
-                }
-        }
+        principal.stacks != nil && store.volumes.users(of: name).contains(where: isForeign)
+    }
+
+    /// Whether the service, or another volume of its slot, is one that the caller may not see.
+    func isForeign(_ user: VolumeIndex.User) -> Bool {
+        !includes(service: user.service)
+            || store.volumes.mounts(of: user.service).contains { mount in
+                store.volumes[mount.name(inSlot: user.slot ?? 1)].map { !principal.covers(stack: $0.stack) } == true
+            }
     }
 
     /// Finds a node by ID, name or ID prefix. A node that has joined again has the name of its former self.

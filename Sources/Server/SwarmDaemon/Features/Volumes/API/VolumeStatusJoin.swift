@@ -16,10 +16,14 @@ struct VolumeStatusJoin {
     private let volumes: [String: [NodeInventories.OnNode<VolumeInventory.Volume>]]
     private let oldCopies: [String: [NodeInventories.OnNode<VolumeInventory.OldCopy>]]
     private let moves: MoveTurns
+    private let facts: VolumeFacts
+    /// By service and slot.
+    private let foreignUsers: Memo<[String], Bool> = Memo()
     private var store: ObjectStore { scope.store }
 
     init(_ scope: VolumeScope, _ answers: NodeInventories) {
         (self.scope, self.answers, volumes, oldCopies) = (scope, answers, answers.volumes, answers.oldCopies)
+        facts = VolumeFacts(scope.store)
         moves = MoveTurns(in: scope.store)
     }
 
@@ -32,9 +36,9 @@ struct VolumeStatusJoin {
             guard withMounts, known != nil || others[name] != nil else { return known }
             var status: VolumeStatus = known ?? VolumeStatus(name: name, state: .external)
             let verdicts: [MountVerdict] = status.users.flatMap { user in
-                store.services[user.serviceID].map { MountJudge($0, in: store).verdicts(slot: user.slot) } ?? []
+                store.services[user.serviceID].map { MountJudge($0, facts).verdicts(ofVolume: name) } ?? []
             }
-            status.mounts = verdicts.filter { $0.source == name } + (others[name] ?? []).map(\.verdict)
+            status.mounts = verdicts + (others[name] ?? []).map(\.verdict)
             if known == nil { status.stack = others[name]?.first?.service.spec.labels?[StackLabel.namespace] }
             return status
         }
@@ -49,9 +53,9 @@ struct VolumeStatusJoin {
     private var untrackableMounts: [String: [(verdict: MountVerdict, service: Service)]] {
         var found: [String: [(verdict: MountVerdict, service: Service)]] = [:]
         for service in store.services.sorted where scope.includes(service: service.id) {
-            let plain: [String] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }.map(\.path)
+            let plain: Set<String> = Set(store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }.map(\.path))
             guard service.spec.taskTemplate.containerSpec?.mounts?.count ?? 0 > plain.count else { continue }
-            for verdict in MountJudge(service, in: store).verdicts() where verdict.kind == .volume {
+            for verdict in MountJudge(service, facts).verdicts() where verdict.kind == .volume {
                 guard !plain.contains(verdict.path), TrackedVolume.isValidName(verdict.source) else { continue }
                 found[verdict.source, default: []].append((verdict, service))
             }
@@ -101,7 +105,7 @@ struct VolumeStatusJoin {
         status.node = record.node.map { store.nodes[$0]?.displayName ?? record.hostname }
         status.onLoss =
             store.maximumBackupAge(ofVolume: record.name) != nil ? .restore : store.lossPolicy(ofVolume: record.name)
-        let isShared: Bool = scope.isShared(record.name)
+        let isShared: Bool = self.isShared(record.name)
         func shown(_ text: String) -> String { isShared ? Self.hiddenText : text }
         func backup(_ result: BackupResult) -> VolumeStatus.Backup {
             var backup = VolumeStatus.Backup(result)
@@ -113,7 +117,7 @@ struct VolumeStatusJoin {
             .init(count: $0.count, time: $0.time, node: scope.hostname($0.target), error: shown($0.reason))
         }
         status.lastBackup = record.lastGoodBackup.map(backup)
-        status.failedBackup = BackupCoverage(store).failedBackup(of: record).map(backup)
+        status.failedBackup = facts.backups.failedBackup(of: record).map(backup)
         status.lastVerification = record.lastVerification.map { .init($0, error: nil) }
         status.failedVerification = record.failedVerification.map {
             .init($0, error: $0.error(withOutput: scope.seesOutput).map(shown))
@@ -163,17 +167,16 @@ struct VolumeStatusJoin {
         }
         status.snapshots = status.snapshots.filter { names.contains($0.key) }
         if operation.action != .backup || operation.backup?.mode == .stop {
+            var interrupted: Set<String> = []
             for user in names.flatMap(users(of:)) where operation.runningServices.contains(user.serviceID) {
                 if operation.action == .restore, !user.isWanted, store.services[user.serviceID]?.spec.isJob == false {
                     status.warning = "\(user.name) is scaled to 0, so nothing has started on the restored data"
                 }
-                guard user.follows, user.isWanted, !status.interrupted.contains(where: { $0.name == user.name }) else {
-                    continue
-                }
+                guard user.follows, user.isWanted, interrupted.insert(user.name).inserted else { continue }
                 status.interrupted.append(user)
             }
         }
-        if names.count < operation.volumes.count || names.contains(where: scope.isShared) {
+        if names.count < operation.volumes.count || names.contains(where: isShared) {
             status.cause = Self.hiddenText
             status.error = status.error.map { _ in Self.hiddenText }
             status.warning = status.warning.map { _ in Self.hiddenText }
@@ -181,19 +184,27 @@ struct VolumeStatusJoin {
         return status
     }
 
+    /// ``VolumeScope/isShared(_:)`` for many volumes.
+    private func isShared(_ name: String) -> Bool {
+        scope.principal.stacks != nil
+            && store.volumes.users(of: name).contains { user in
+                foreignUsers.value(for: [user.service, String(user.slot ?? 1)]) { scope.isForeign(user) }
+            }
+    }
+
     private func users(of name: String) -> [VolumeStatus.User] {
         let followers: Set<ObjectID> = Set(store.followers(ofVolume: name).map(\.service))
         var users: [VolumeStatus.User] = []
         for mount in store.volumes.users(of: name) where scope.includes(service: mount.service) {
             guard let spec = store.services[mount.service]?.spec else { continue }
-            // A service may mount a volume twice.
-            if let index = users.firstIndex(where: { $0.serviceID == mount.service && $0.slot == mount.slot }) {
+            // A service may mount a volume twice. Its mounts follow each other.
+            if let index = users.indices.last, users[index].serviceID == mount.service, users[index].slot == mount.slot
+            {
                 if mount.mount.isWritable { users[index].isReadOnly = false }
                 continue
             }
-            var tasks: [SwarmTask] = []
-            store.forEachTask(ofService: mount.service) { task in
-                if task.desiredState != .remove, mount.slot == nil || task.slot == mount.slot { tasks.append(task) }
+            var tasks: [SwarmTask] = facts.tasks(of: mount.service, slot: mount.slot).filter {
+                $0.desiredState != .remove
             }
             var user = VolumeStatus.User(service: spec.name, serviceID: mount.service, slot: mount.slot)
             user.isReadOnly = !mount.mount.isWritable
