@@ -7,16 +7,20 @@ import SwarmModel
 enum StackAdmission {
     static func verdict(
         _ intent: StackIntent, _ client: EngineClient
-    ) async throws -> (errors: [String], warnings: [String]) {
+    ) async throws -> (errors: [String], warnings: [String], notices: [String]) {
         let answer: JSONValue
+        let hasNotices: Bool = intent.specs.services.contains {
+            $0.spec.options.containerIdentity || !$0.spec.options.failover.isEmpty
+        }
         do throws(SwarmError) {
-            answer = try await review(intent, [:], client)
+            answer = try await review(
+                intent, hasNotices ? ["kept": intent.specs.namespace] : [:], client, always: hasNotices)
         } catch {
             // Docker Engine and older releases lack the route, and a viewer may plan. The leader decides in any case.
-            guard error.code == .unavailable else { return ([], []) }
+            guard error.code == .unavailable else { return ([], [], []) }
             throw error
         }
-        return (texts(answer["Errors"]), texts(answer["Warnings"]))
+        return (texts(answer["Errors"]), texts(answer["Warnings"]), texts(answer["Notices"]))
     }
 
     /// A revision is a config, whose content admission has never seen. If a limited caller wrote it, it is judged as
@@ -34,10 +38,10 @@ enum StackAdmission {
     }
 
     private static func review(
-        _ intent: StackIntent, _ query: Query, _ client: EngineClient
+        _ intent: StackIntent, _ query: Query, _ client: EngineClient, always: Bool = false
     ) async throws(SwarmError) -> JSONValue {
         let review = DeploymentReview(intent.specs, intent.plan)
-        guard !review.isEmpty else { return .null }
+        guard always || !review.isEmpty else { return .null }
         return try JSONValue(parsing: try await client.post("/swarmd/admission/review", query, body: review))
     }
 

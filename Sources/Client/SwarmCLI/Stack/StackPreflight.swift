@@ -86,6 +86,7 @@ enum StackPreflight {
         }
         var errors = CreationCheck.errors(intent.specs, intent.plan, over: intent.snapshot.state)
         let admission = try await StackAdmission.verdict(intent, invocation.client)
+        for notice in admission.notices { invocation.console.complain(notice) }
         errors += admission.errors
         errors += try await StackJobReview.errors(intent, invocation.client)
         if errors.isEmpty {

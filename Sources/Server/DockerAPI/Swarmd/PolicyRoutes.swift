@@ -70,7 +70,8 @@ struct PolicyRoutes: Sendable {
         return try EngineRoutes.json(["Warnings": Array(lines.prefix(Self.maximumWarnings)) + more])
     }
 
-    /// With `stack`, the objects are judged as those of a deployer who is limited to that stack.
+    /// With `stack`, the objects are judged as those of a deployer who is limited to that stack. `kept` names
+    /// the deployment's stack, to get `Notices`.
     private func review(_ request: Request) async throws -> Response {
         var principal = request.principal
         if let stack = request.value("stack") {
@@ -85,7 +86,21 @@ struct PolicyRoutes: Sendable {
         let unknown: [String] = RuntimeCheck(store: store).refusals(of: review.services ?? [])
         return try EngineRoutes.json([
             "Errors": verdicts.compactMap { $0.error?.message } + unknown, "Warnings": verdicts.flatMap(\.warningLines),
+            "Notices": request.value("kept").map { Self.notices(ofStack: $0, beside: review, store, principal) } ?? [],
         ])
+    }
+
+    /// The warnings of the services that a deployment leaves as they are, and that so get no write to return them.
+    private static func notices(
+        ofStack stack: String, beside review: DeploymentReview, _ store: ObjectStore, _ principal: Principal
+    ) -> [String] {
+        guard principal.covers(stack: stack) else { return [] }
+        let written: Set<String> = Set((review.services ?? []).map(\.name))
+        let failover: FailoverCheck = FailoverCheck(store: store, principal: principal)
+        return store.services.sorted
+            .filter { $0.spec.labels?[StackLabel.namespace] == stack && !written.contains($0.spec.name) }
+            .flatMap { [failover.notice(about: $0), ShortNameCheck(store).notice(about: $0)] }
+            .compactMap { $0.map { "\($0.problem): \($0.remedy)" } }
     }
 
     /// A client that is refused here sends no further request, so this is the audit log's only record of its attempt.

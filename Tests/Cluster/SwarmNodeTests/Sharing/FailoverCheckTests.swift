@@ -58,6 +58,7 @@ struct FailoverCheckTests {
         }
         try deploy("b_new", ["allow.to": "internet"])
         #expect(try failsOver("b_web") && !failsOver("b_new"))
+        try swarm.setPolicy("a") { $0.shared = ["network:app"] }
         swarm.principal = Principal(.daemon, role: .deployer, stacks: ["a"])
         #expect(try swarm.update("a_db") { _ in }.contains("still takes another service"))
         try swarm.update("a_db") { $0.labels?["com.swarmd.failover"] = nil }
