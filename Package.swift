@@ -90,7 +90,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("ClusterSecurity", .adapter, ["LibCrypto"]),
         Module("EngineHTTP", .adapter, ["SwarmModel", "LibCrypto", "HostSystem"], nio + [nioHTTP, nioSSL, logging]),
         Module("Telemetry", .adapter, [], [metrics]),
-        Module("CLinux", .c), Module("CBuildInfo", .c), Module("CCrashReport", .c),
+        Module("CLinux", .c), Module("CBuildInfo", .c), Module("CCrashReport", .c), Module("CAllocationCount", .c),
         Module("CNetlink", .library), Module("CNFTables", .library), Module("COpenSSL", .library),
         Module("CSQLite", .library), Module("CZlib", .library),
     ],
@@ -202,7 +202,9 @@ for module in modules {
 /// Every other module has a test target of its name. These have no logic, or are tested through their users.
 let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI", "OTLPMessages", "SwarmClient", "YAML"]
 /// What a module's tests import beyond what the module does.
-let testImports: [String: [String]] = ["PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"]]
+let testImports: [String: [String]] = [
+    "PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"], "Diagnostics": ["CAllocationCount"],
+]
 
 typealias TestRow = (name: String, path: String, targets: [String], products: [Target.Dependency])
 let moduleTests: [TestRow] =
@@ -251,7 +253,7 @@ let only = Context.environment["SWARM_ONLY"].map { Set($0.split(separator: ",").
 
 /// The named modules and everything under them; all modules when none is named.
 func selection() -> [Module] {
-    let candidates = coreOnly ? modules.filter(\.isPure) : modules
+    let candidates = coreOnly ? modules.filter { $0.isPure || $0.name == "CAllocationCount" } : modules
     guard let only else { return candidates }
     let wanted = withImports(only.union(["SwarmCore"] + only.flatMap { testImports[$0] ?? [] }))
     return candidates.filter { wanted.contains($0.name) }

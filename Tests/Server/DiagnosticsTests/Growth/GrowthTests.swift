@@ -11,13 +11,12 @@ import Testing
 @testable import Diagnostics
 
 /// Work is in proportion to the input, for each row of `Scripts/bench.d/growth.txt`.
-@Suite(.serialized) struct GrowthTests {
-    @Test func `the counter tells a square from a line`() throws {
-        func steps(_ size: Int) throws -> Int {
-            let names = (0..<size).map { "name \($0)" }
-            return try #require(StepCounter.steps { _ = names.filter { names.contains($0) }.count })
+@Suite struct GrowthTests {
+    @Test func `the counter tells a square from a line`() {
+        func steps(_ size: Int) -> Int {
+            StepCounter.steps { _ = (0..<size).map { row in (0..<size).map { [row, $0] } } }
         }
-        #expect(try steps(200) > 50 * steps(20))
+        #expect(steps(200) > 50 * steps(20))
         #expect(GrowthRow.all.count > 30)
     }
 
@@ -80,7 +79,7 @@ import Testing
             return .service(spec: spec)
         }
         var reports: [RehearsalReport] = []
-        let count: Int? = try StepCounter.steps {
+        let count: Int = try StepCounter.steps {
             _ = review.verdicts(in: stage.store, for: caller)
             var rehearsal = Rehearsal(stage.store, at: stage.time, for: caller)
             for step in writes {
@@ -93,7 +92,7 @@ import Testing
             reports.append(Rehearsal(store, at: later, for: caller).play(RehearsalRequest(updates)))
         }
         #expect(reports.flatMap { $0.findings(.refusal) }.map(\.text).prefix(1) == [])
-        return try #require(count)
+        return count
     }
 
     /// What dispatch, `explain`, `doctor`, the lists and the metrics ask.
