@@ -31,7 +31,12 @@ extension Request {
                 if let own = ownFields.first(where: { $0.lowercased() == written.lowercased() }) { return AnyKey(own) }
                 return AnyKey(GoFieldNames.declaredName(of: written, in: path.dropLast().last?.stringValue))
             }
-            let value = try decoder.decode(Value.self, from: Data(bytes))
+            // The decoder only reads, so the body need not be in memory twice.
+            let value = try unsafe bytes.withUnsafeBytes { text in
+                let start = unsafe UnsafeMutableRawPointer(mutating: text.baseAddress)
+                let data = unsafe start.map { unsafe Data(bytesNoCopy: $0, count: text.count, deallocator: .none) }
+                return try decoder.decode(Value.self, from: data ?? Data())
+            }
             try FieldReview.check(body: bytes)
             guard var worded = value as? any EnumeratedWords else { return value }
             worded.lowercaseWords()

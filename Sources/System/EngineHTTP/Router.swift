@@ -67,7 +67,8 @@ package struct Router: Sendable {
 
     /// Declares a route.
     ///
-    /// A handler that never waits for a disk may pass `mayBlock: false`, and then runs on its connection's event loop.
+    /// A handler that never waits for a disk may pass `mayBlock: false`, and then runs on its connection's event loop
+    /// for the small requests of admins.
     package mutating func on(
         _ method: HTTPMethod, _ pattern: String, access: AccessLevel, stacks: StackScope = .refused,
         mayBlock: Bool = true, _ handler: @escaping Handler
@@ -200,9 +201,9 @@ package struct Router: Sendable {
             (own.watch, own.declaredBytes) = (body.watch, head.declaredBodyBytes)
             own.account = budget.map { BodyAccount($0, owner: owner) }
             defer { own.account?.close() }
-            // Decoding a large body would hold up the event loop's other connections.
-            let isLarge = own.declaredBytes ?? .max > RequestBudget.freeBytes
-            var response = try await (isLarge ? Self.offLoop(route.handler) : route.handler)(
+            // A large body, or a team's many requests, would hold up the event loop, which also serves other nodes.
+            let mayBlock = owner != .admin || own.declaredBytes ?? .max > RequestBudget.freeBytes
+            var response = try await (mayBlock ? Self.offLoop(route.handler) : route.handler)(
                 makeRequest(principal, own))
             if let check { response.body = check.checking(response.body, of: principal) }
             return RequestOutcome(response: response, principal: principal)

@@ -29,6 +29,17 @@ import Testing
         #expect(status(#"{"EndpointSpec":{"Ports":\#(Self.list(element, count))}}"#) == 200)
     }
 
+    @Test func `a huge map is refused, and many maps of labels pass`() {
+        func map(_ count: Int) -> String { "{" + (0..<count).map { #""\#($0)":"""# }.joined(separator: ",") + "}" }
+        #expect(status(map(50_000)) == 413)
+        #expect(status(Self.list(map(1024), 50)) == 200)
+    }
+
+    @Test func `the steps of a rehearsal pass, and many empty specifications do not`() {
+        #expect(status(#"{"Steps":\#(Self.list(#"{"remove":{"kind":"secret","name":"a"}}"#, 5000))}"#) == 200)
+        #expect(status(#"{"Services":\#(Self.list("{}", 6000))}"#) == 413)
+    }
+
     @Test func `nesting is bounded`() {
         #expect(status(String(repeating: #"[{"a":"#, count: 50)) == 200)
         #expect(status(String(repeating: #"[{"a":"#, count: 50) + "[") == 400)

@@ -23,6 +23,10 @@ package final class OperationRunner: Sendable {
     package let socket: String
     private let operations = Mutex<OperationTable>(OperationTable())
     private let running = Mutex<[String: Running]>([:])
+    private let uploads = AsyncPool(
+        PoolLimits(
+            "uploads of this manager's running operations", unit: .bytes, places: 96 << 20, share: 32 << 20,
+            reserved: 24 << 20, hold: nil))
 
     package init(socket: String) { self.socket = socket }
 
@@ -47,6 +51,7 @@ package final class OperationRunner: Sendable {
         _ operation: StackOperation, _ order: OperationOrder, hiding sources: [StoredSource]
     ) throws -> Task<JSONValue, Never> {
         let (id, token): (String, String) = (operation.id, Hexadecimal.encode(SecureRandom.bytes(32)))
+        let place: AsyncPool.Place = try place(for: order, of: operation.caller)
         try operations.withLock { try $0.add(operation) }
         let process: OperationProcess
         do { process = try OperationProcess(socket: socket, token: token) } catch {
@@ -63,9 +68,23 @@ package final class OperationRunner: Sendable {
                 }
             }
             running.withLock { $0[id] = nil }
+            place.release()
             if let plan = report["Plan"] { report["Plan"] = StoredValues(sources).hidden(in: plan) }
             operations.withLock { $0.finish(id, report) }
             return report
+        }
+    }
+
+    /// An order stays in memory until its operation ends.
+    private func place(for order: OperationOrder, of caller: Principal) throws(SwarmError) -> AsyncPool.Place {
+        let maps: [[String: String]] = [order.source?.files ?? [:], order.source?.variables ?? [:]]
+        let texts: [String?] = [
+            order.data, order.base, order.registry?.server, order.registry?.username, order.registry?.password,
+        ]
+        let bytes: Int =
+            maps.reduce(0) { $0 + SwarmLimit.size(ofLabels: $1) } + texts.reduce(0) { $0 + ($1?.utf8.count ?? 0) }
+        do { return try uploads.take(for: caller.poolOwner, weight: bytes) } catch {
+            throw SwarmError(.unavailable, error.message)
         }
     }
 

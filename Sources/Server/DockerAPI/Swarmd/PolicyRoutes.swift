@@ -119,6 +119,8 @@ struct PolicyRoutes: Sendable {
             attachment.target = attachment.target.map { PredefinedNetwork.name($0) ?? $0 }
             return attachment
         }
+        // Any change copies the whole spec.
+        guard spec.networks != nil || spec.taskTemplate.networks != nil else { return spec }
         var result = spec
         result.networks = spec.networks?.map(named)
         result.taskTemplate.networks = spec.taskTemplate.networks?.map(named)

@@ -53,7 +53,10 @@ final class ClientAccount: Sendable {
     func willSend(_ bytes: Int) throws(SwarmError) -> AsyncPool.Place? {
         guard bytes > RequestBudget.freeBytes, let held = state.withLock({ $0.held }) else { return nil }
         let pool: AsyncPool = held.budget.unread
-        return try pool.take(for: held.owner, weight: min(bytes, pool.limits.share / 2))
+        do { return try pool.take(for: held.owner, weight: min(bytes, pool.limits.share / 2)) } catch {
+            state.withLock { $0.isRefused = true }
+            throw error
+        }
     }
 
     func close() { state.withLock { $0.held.take() }?.place.release() }

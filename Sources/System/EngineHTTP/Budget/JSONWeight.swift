@@ -1,7 +1,7 @@
 import NIOCore
 import NIOHTTP1
 
-/// Estimates, without allocating, how much memory a JSON text takes once it is decoded.
+/// Estimates, in one pass, how much memory a JSON text takes once it is decoded.
 ///
 /// `0,` becomes dozens of bytes, and `{},` a struct of hundreds. So a limit on the size alone bounds nothing.
 package enum JSONWeight {
@@ -17,6 +17,11 @@ package enum JSONWeight {
     private static let elementBytes: Int = 384
     /// An object in an outermost list may be a whole specification.
     private static let specificationBytes: Int = 768
+    /// A shorter one is as large in memory, and earns errors of its own. Each missing byte counts as if it were there.
+    private static let specificationLength: Int = 256
+    /// Each member of an object beyond the limit for labels counts this much more: a decoder hashes them repeatedly.
+    private static let hashedBytes: Int = 384
+    private static let unhashedMembers: Int = 1024
 
     /// Whether a text that a caller has stored is safe to decode.
     package static func isDecodable(_ bytes: some Sequence<UInt8>) -> Bool {
@@ -49,6 +54,8 @@ package enum JSONWeight {
         var (weight, depth, index): (Int, Int, Int) = (0, 0, 0)
         // One bit for each open container, set for a list. The innermost is the lowest.
         var lists: UInt128 = 0
+        var members: [Int] = Array(repeating: 0, count: maximumDepth + 2)
+        var specification: (start: Int, depth: Int)?
         var isInString: Bool = false
         let count: Int = bytes.byteCount
         while index < count, weight <= limit, depth <= maximumDepth {
@@ -61,14 +68,23 @@ package enum JSONWeight {
             switch byte {
             case 0x22: isInString = true
             case 0x2C: weight += valueBytes  // ,
-            case 0x3A: weight += keyBytes  // :
+            case 0x3A:  // :
+                members[depth] += 1
+                weight += keyBytes + (members[depth] > unhashedMembers ? hashedBytes : 0)
             case 0x5B:  // [
                 weight += valueBytes
                 (depth, lists) = (depth + 1, lists << 1 | 1)
             case 0x7B:  // {
                 weight += valueBytes + (lists & 1 == 0 ? objectBytes : depth <= 2 ? specificationBytes : elementBytes)
+                if lists & 1 == 1, depth <= 2 { specification = (index, depth) }
                 (depth, lists) = (depth + 1, lists << 1)
-            case 0x5D, 0x7D: (depth, lists) = (max(0, depth - 1), lists >> 1)  // ] and }
+                members[depth] = 0
+            case 0x5D, 0x7D:  // ] and }
+                (depth, lists) = (max(0, depth - 1), lists >> 1)
+                if let (start, outer) = specification, outer == depth {
+                    weight += allowancePerByte * max(0, specificationLength - (index - start))
+                    specification = nil
+                }
             default: break
             }
         }
