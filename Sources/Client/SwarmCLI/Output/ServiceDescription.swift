@@ -154,7 +154,7 @@ package struct ServiceDescription: Sendable {
     private var resources: [String] {
         var lines = ["Resources:"]
         func add(_ title: String, _ cpus: Int64?, _ memory: Int64?, _ pids: Int64?) {
-            guard (cpus ?? 0) + (memory ?? 0) + (pids ?? 0) > 0 else { return }
+            guard max(cpus ?? 0, memory ?? 0, pids ?? 0) > 0 else { return }
             lines.append(" \(title):")
             if let cpus, cpus > 0 { lines.append("  CPU:\t\t\(Size.cpus(cpus))") }
             if let memory, memory > 0 { lines.append("  Memory:\t\(Size.humanBinary(memory))") }

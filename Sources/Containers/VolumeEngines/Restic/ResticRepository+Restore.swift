@@ -44,7 +44,8 @@ extension ResticRepository {
                 try ResticFiles.makeDirectory(scratch)
             }
         }.get()
-        try await reserve(size ?? 0)
+        // Sparse files and a snapshot's tags can claim any size, and the disk's budget adds such sizes.
+        try await reserve(min(max(size ?? 0, 0), 1 << 50))
         var command = ResticRun(
             self,
             ["restore", "--json", "--verify", "--target", scratch, snapshot.id] + (keepsHoles ? ["--sparse"] : []))

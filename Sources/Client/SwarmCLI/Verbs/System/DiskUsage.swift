@@ -48,9 +48,9 @@ extension SystemVerbs {
             throw CommandFailure("system prune has been cancelled")
         }
         var freed = try await Pruning.containers.run(invocation)
-        freed += try await Pruning.networks.run(invocation)
-        if volumes { freed += try await Pruning.volumes.run(invocation) }
-        freed += try await Pruning.images(all: all).run(invocation)
+        freed = try await freed.saturatingAdd(Pruning.networks.run(invocation))
+        if volumes { freed = try await freed.saturatingAdd(Pruning.volumes.run(invocation)) }
+        freed = try await freed.saturatingAdd(Pruning.images(all: all).run(invocation))
         invocation.console.print("Total reclaimed space: \(Size.humanLong(freed))")
     }
 }
