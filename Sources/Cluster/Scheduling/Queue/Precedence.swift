@@ -71,6 +71,8 @@ struct PrecedenceRule {
             var latest: [Slot: SwarmTask] = [:]
             store.forEachTask(ofService: service) { other in
                 guard other.nodeID != nil, other.status.state >= .assigned, other.isCanary != true else { return }
+                // A global task has its node from the start, and may have been shut down while it waited.
+                guard other.status.state != .shutdown || other.runningSince != nil else { return }
                 let slot: Slot = Slot(of: other)
                 if latest[slot].map({ $0.createdAt < other.createdAt }) ?? true { latest[slot] = other }
             }

@@ -40,7 +40,7 @@ struct QueueCheck {
         }
         let holders: [String: [SwarmTask]] = Dictionary(grouping: holding, by: \.stackName)
         let waiting: [SwarmTask] = tasks.filter { $0.isWanted && $0.status.state == .pending }
-        for task in tasks where task.isPlaced && before.tasks[task.id]?.isPlaced != true {
+        for task in tasks where task.isPlaced && task.isWanted && before.tasks[task.id]?.isPlaced != true {
             let rivals: [SwarmTask] = waiting.filter { $0.memory <= task.memory && $0.suits(task.nodeID) }
             guard task.jobIteration != nil else {
                 try checkService(task, against: rivals, in: after)

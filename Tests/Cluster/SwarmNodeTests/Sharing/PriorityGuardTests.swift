@@ -76,7 +76,8 @@ struct PriorityGuardTests {
         try swarm.job("a_large", 1, cpus: 4)
         try swarm.job("a_small", 1, cpus: 1)
         #expect(swarm.held == "a")
-        try swarm.job("b_job", 3, cpus: 1)
+        try swarm.submit(.removeService(id: try swarm.service("a_small").id))
+        for number in 1...3 { try swarm.job("b_job\(number)", 1, cpus: 1) }
         #expect(swarm.held == "abbb")
     }
 
@@ -100,7 +101,7 @@ struct PriorityGuardTests {
     }
 
     @Test mutating func `a task that stops slowly is the last choice`() throws {
-        try swarm.deploy("a_quick", ["placement.priority": "-1"], cpus: 2)
+        try swarm.deploy("a_quick", low, cpus: 2)
         try swarm.deploy("a_slow", low, cpus: 2) { $0.taskTemplate.containerSpec?.stopGracePeriod = 3600_000_000_000 }
         try swarm.deploy("b_web", cpus: 2)
         #expect(swarm.counts("a_slow") == [1] && swarm.counts("b_web") == [1])
