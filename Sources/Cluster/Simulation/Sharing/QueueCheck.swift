@@ -67,6 +67,8 @@ struct QueueCheck {
         throws(Violation)
     {
         guard task.slot != nil, task.partnerID == nil, task.startAfter == nil, task.replacement == nil else { return }
+        // It returns to its sidecar's data, and to the room that it had there.
+        guard task.volumeClaims == nil else { return }
         let half: Int64 = (store.nodes[task.nodeID ?? ""]?.description.resources.memoryBytes ?? 0) / 2
         for other in rivals where other.nodeID != nil && other.jobIteration == nil && other.sidecars == nil {
             let own: [SwarmTask] = store.tasks(ofService: other.serviceID ?? "").filter { $0.nodeID == other.nodeID }
