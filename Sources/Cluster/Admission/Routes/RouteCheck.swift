@@ -38,7 +38,7 @@ struct RouteCheck {
             if let (problem, remedy) = problem(of: setting, nesting: nesting) { refuse(setting.key, problem, remedy) }
         }
         if labels.hosts.count > before?.hosts.count ?? 0,
-            owners.hosts(of: stack).union(labels.hosts).count > Self.maximumHosts
+            owners.exceeds(Self.maximumHosts, adding: labels.hosts, to: stack)
         {
             found.append(Violation(.edgeRoute, "gives its stack over \(Self.maximumHosts) host names", "use fewer"))
         }

@@ -25,31 +25,61 @@ final class RouteOwners {
     }
 
     private let store: ObjectStore
-    private lazy var index: Index = {
-        var index: Index = Index()
-        store.services.forEach { service in
-            index.add(service.spec)
-            // An unfinished update may still roll back, which nobody checks.
-            guard ["updating", "paused"].contains(service.updateStatus?.state), let old = service.previousSpec else {
-                return
-            }
-            index.add(old)
-        }
-        return index
-    }()
+    private lazy var index: Index = collect { _ in true }
+    /// Without the stack that is the key.
+    private let others: Memo<String?, Index> = Memo()
 
     init(_ store: ObjectStore) { self.store = store }
 
-    func hosts(of stack: String?) -> Set<String> { Set(index.hosts.lazy.filter { $1.contains(stack) }.map(\.key)) }
+    /// Whether the stack would have more host names than this.
+    func exceeds(_ maximum: Int, adding hosts: Set<String>, to stack: String?) -> Bool {
+        // Each host is in quotes. Counting those is much cheaper than reading the rules.
+        var quotes: Int = 0
+        forEachSpec { spec in
+            guard stackName(in: spec.labels) == stack else { return }
+            for value in (spec.labels ?? [:]).values {
+                for byte in value.utf8 where byte == UInt8(ascii: "`") || byte == UInt8(ascii: "\"") { quotes += 1 }
+            }
+        }
+        return quotes / 2 + hosts.count > maximum
+            && hosts.union(index.hosts.lazy.filter { $1.contains(stack) }.map(\.key)).count > maximum
+    }
 
     /// The names that the service takes from other stacks. `old` are the labels that it has now.
     func violations(
         of labels: RouteLabels, replacing old: RouteLabels?, service: String, _ rule: OwnershipRule,
         isCallerLimited: Bool
     ) -> [Violation] {
+        func find(in index: @autoclosure () -> Index) -> [Violation] {
+            violations(of: labels, replacing: old, service: service, rule, isCallerLimited: isCallerLimited, index)
+        }
+        // What the stack holds itself can only allow a name, so its labels are read only before a refusal.
+        let isFree: Bool = find(in: others.value(for: rule.stack) { collect { $0 != rule.stack } }).isEmpty
+        return isFree ? [] : find(in: index)
+    }
+
+    private func forEachSpec(_ body: (ServiceSpec) -> Void) {
+        store.services.forEach { service in
+            body(service.spec)
+            // An unfinished update may still roll back, which nobody checks.
+            let state: String? = service.updateStatus?.state
+            if state == "updating" || state == "paused", let old = service.previousSpec { body(old) }
+        }
+    }
+
+    private func collect(where includes: (String?) -> Bool) -> Index {
+        var index: Index = Index()
+        forEachSpec { if includes(stackName(in: $0.labels)) { index.add($0) } }
+        return index
+    }
+
+    private func violations(
+        of labels: RouteLabels, replacing old: RouteLabels?, service: String, _ rule: OwnershipRule,
+        isCallerLimited: Bool, _ index: () -> Index
+    ) -> [Violation] {
         var found: [Violation] = Self.hosts(of: labels).subtracting(old.map(Self.hosts) ?? []).compactMap { host in
             let stacks: [String?] =
-                HostName.patterns(matching: host).lazy.compactMap { self.index.hosts[$0] }.first ?? []
+                HostName.patterns(matching: host).compactMap { index().hosts[$0] }.first ?? []
             // A wildcard would take every name below it, so it needs a grant.
             let needsGrant: Bool = stacks.isEmpty && isCallerLimited && HostName.isWildcard(host)
             return rule.violation(.host, host, heldBy: needsGrant ? .other : rule.holder(among: stacks))
@@ -62,13 +92,13 @@ final class RouteOwners {
         let objects: Set<RouteLabels.Object> = labels.objects(ofService: service)
         for object in objects.subtracting(old?.objects(ofService: service) ?? []) {
             // Defining what another stack's router waits for would receive its requests.
-            let waiting: [String?]? = isCallerLimited ? index.referenced[object]?.filter { $0 != rule.stack } : nil
-            check(object, heldBy: index.defined[object] ?? waiting)
+            let waiting: [String?]? = isCallerLimited ? index().referenced[object]?.filter { $0 != rule.stack } : nil
+            check(object, heldBy: index().defined[object] ?? waiting)
         }
         let references: Set<RouteLabels.Object> = Set(labels.settings.flatMap(\.references)).subtracting(objects)
         for object in references.subtracting(old?.settings.flatMap(\.references) ?? [])
-        where !object.name.contains("@") && !index.common.contains(object) {
-            check(object, heldBy: index.defined[object])
+        where !object.name.contains("@") && !index().common.contains(object) {
+            check(object, heldBy: index().defined[object])
         }
         return found.sorted { $0.problem < $1.problem }
     }

@@ -21,9 +21,12 @@ package struct SecretRotation {
         (self.secret, self.store) = (secret, store)
         var found: [Secret] = store.secrets[secret.id].map { [$0] } ?? []
         if let stack = secret.spec.labels?[StackLabel.namespace] {
-            found = store.secrets.sorted.filter {
-                $0.baseName == secret.baseName && $0.spec.labels?[StackLabel.namespace] == stack
+            let base: String = secret.baseName
+            found = []
+            store.secrets.forEach {
+                if $0.baseName == base, $0.spec.labels?[StackLabel.namespace] == stack { found.append($0) }
             }
+            found.sort { $0.id < $1.id }
         }
         versions = found
     }

@@ -65,9 +65,10 @@ package struct UserLookup {
                 }
             }
         }
+        var known: Set<UInt32> = Set(additional)
         for group in extra {
             let number = try groupNumber(group)
-            if !additional.contains(number) { additional.append(number) }
+            if known.insert(number).inserted { additional.append(number) }
         }
         return OCISpecification.User(uid: account.uid, gid: gid, additionalGids: additional)
     }
