@@ -110,9 +110,9 @@ extension Feature {
 extension ServiceSpec {
     /// Also those that depend on what the nodes offer.
     fileprivate func requiredFeatures(replacing old: ServiceSpec?, in store: ObjectStore) -> [Feature] {
+        let known: [String: Int64] = old?.taskTemplate.reservedResources.genericCounts ?? [:]
         let kinds: [String] = taskTemplate.reservedResources.genericCounts.keys.sorted().filter { kind in
-            old?.taskTemplate.reservedResources.genericCounts[kind] == nil
-                && store.nodes.count { $0.description.offersDevices(ofKind: kind) } > 0
+            known[kind] == nil && store.nodes.count { $0.description.offersDevices(ofKind: kind) } > 0
         }
         return requiredFeatures(replacing: old) + kinds.map { Feature("the CDI devices \($0)", level: .devices) }
     }

@@ -83,14 +83,17 @@ struct AddressTrace {
     /// A route that cannot work is none.
     private static func addresses(of name: String, in store: ObjectStore) -> Set<Address> {
         guard let spec = store.services.named(name)?.spec else { return [] }
-        let (byPort, general): ([PortAddress], [String]) = (
-            spec.options.portAddresses, spec.options.publishAddress.map { "\($0)" }
-        )
+        let general: [String] = spec.options.publishAddress.map { "\($0)" }
+        // Ranges are under nil.
+        let byNumber: [UInt32?: [PortAddress]] = Dictionary(grouping: spec.options.portAddresses) {
+            $0.numbers.count == 1 ? $0.numbers.lowerBound : nil
+        }
         let ports: [Address] = (spec.endpointSpec?.ports ?? []).flatMap { port -> [Address] in
             let chosen: String = "the automatic port for \(name):\(port.targetPort ?? 0)"
             let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : "port \($0)" } ?? chosen
             let text: String = "\(number)/\(port.effectiveProtocol)" + (port.isHostMode ? " in host mode" : "")
-            let own: [String] = byPort.filter { $0.applies(to: port) }.map(\.host)
+            let numbers: Set<UInt32?> = [nil, port.publishedPort, port.targetPort]
+            let own: [String] = numbers.flatMap { byNumber[$0] ?? [] }.filter { $0.applies(to: port) }.map(\.host)
             let hosts: [String] = own.isEmpty && !port.isHostMode ? general : own
             guard !hosts.isEmpty else { return [Address(kind: .port, text: text)] }
             return hosts.map { Address(kind: .port, text: "\(text) on \($0)", onAllAddresses: text) }

@@ -44,9 +44,10 @@ package struct AddressList {
             }
         }
         let (options, census) = (service.spec.options, AddressCensus(of: service, in: store))
+        let (items, common) = (options.portAddresses, options.publishAddress)
         for port in (service.endpoint.ports ?? service.spec.endpointSpec?.ports ?? []).prefix(TaskPort.maximumChecked) {
-            let own: [String] = options.portAddresses.filter { $0.applies(to: port) }.map(\.host)
-            let hosts: [String] = own.isEmpty ? options.publishAddress.map { "\($0)" } : own
+            let own: [String] = items.filter { $0.applies(to: port) }.map(\.host)
+            let hosts: [String] = own.isEmpty ? common.map { "\($0)" } : own
             let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : String($0) } ?? "*"
             let text: String =
                 "\(hosts.isEmpty ? "*" : hosts.joined(separator: ",")):\(number)/\(port.effectiveProtocol)"
