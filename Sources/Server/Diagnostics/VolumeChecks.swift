@@ -32,7 +32,7 @@ package struct VolumeChecks {
         let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, facts, at: now) }
         let groups: [[Finding]] = [
             volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup),
-            volumes.compactMap(verification),
+            volumes.compactMap(backupWarning), volumes.compactMap(verification),
             volumes.flatMap { ShorterRetention.all(of: $0.volume, in: store) }.map {
                 .note(.disk, $0.text, remedy: "`swarmctl volume backups \($0.volume)` shows what would go")
             },
@@ -121,6 +121,14 @@ package struct VolumeChecks {
         return finding(
             isProblem: text.health.backupDue != nil, text.description(of: failure, showsError: true),
             text.remedy(for: failure))
+    }
+
+    /// Such as a retention that stays put off.
+    private func backupWarning(_ text: VolumeText) -> Finding? {
+        guard let backup = text.volume.lastGoodBackup, let warning = backup.warning else { return nil }
+        return .note(
+            .disk, "the last backup of volume \(text.volume.name) to \(backup.target) has a warning: \(warning)",
+            remedy: "see \(text.command("backups")). `swarmctl volume cancel` ends a backup that hangs")
     }
 
     private func shortened(_ findings: [Finding]) -> [Finding] {

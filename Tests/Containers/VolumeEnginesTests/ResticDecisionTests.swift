@@ -144,6 +144,15 @@ import Testing
         #expect(text.hasSuffix("Check rest:https://u:***@host/ (restic: dial tcp u:***@host *** ***)"))
     }
 
+    @Test(arguments: [(1, 12), (100_000, nil)] as [(Int, Int?)])
+    func `a trickling stream is given up, but not a slow one`(bytes: Int, end: Int?) {
+        var watch = ResticWatch(ResticLimits(), at: .zero)
+        let halfHours: Int? = (0..<336).first { step in
+            watch.check(total: 0, starvedAt: Int64(step * bytes), at: .zero + .seconds(step * 1800)) != nil
+        }
+        #expect(halfHours == end)
+    }
+
     @Test func `a run is given up without progress, but not while it waits for its stream`() {
         func at(_ seconds: Int) -> Instant { .zero + .seconds(seconds) }
         var watch = ResticWatch(ResticLimits(), at: .zero)

@@ -200,6 +200,26 @@ import Testing
         #expect(try await bench.ids() == [foreign, newest])
     }
 
+    @Test(arguments: programs) func `a backup's lock puts a retention off until it is free`(program: String)
+        async throws
+    {
+        let bench = try Bench(program)
+        defer { bench.remove() }
+        let ids: [String] = [try await bench.backUp("1"), try await bench.backUp("2")]
+        try bench.leaveLock(by: "backup --stdin")
+        let retention = DeferredRetention(backoff: Backoff(initial: .seconds(3600), maximum: .seconds(3600)))
+        let rule = RetentionRule(volume: "db", Self.series, host: "swarm", keep: try #require(BackupRetention("1")))
+        try await retention.apply([rule], in: bench.repository(), sparing: [])
+        let second = await message { try await retention.apply([rule], in: bench.repository(), sparing: []) }
+        #expect(second.contains("another backup or restore holds the lock of backup target store"))
+        #expect(try await bench.ids() == ids)
+        try bench.shell("rm repo/locks/*")
+        // Only what had expired at the time goes.
+        let newest = try await bench.backUp("3")
+        await retention.retry()
+        #expect(try await bench.ids() == [ids[1], newest])
+    }
+
     @Test(arguments: programs, [false, true])
     func `an incomplete snapshot is never listed`(program: String, isLocked: Bool) async throws {
         let bench = try Bench(program)

@@ -7,10 +7,14 @@ struct ResticFailure: Error, Sendable {
         case wrongPassword, locked, full, hostKey, certificate, credentials, damaged, incomplete, unreachable, missing
         case stalled(Duration)
         case silentCommand(Duration)
+        case slowCommand(Duration)
         /// Not restic's own failure.
         case other(SwarmError)
         case unknown
     }
+
+    /// A lock that is not exclusive.
+    static let inUse = ResticFailure(kind: .locked)
 
     private static let maximumCauseLength: Int = 400
     private static let newerVariables: [String] = [
@@ -98,6 +102,11 @@ struct ResticFailure: Error, Sendable {
         case .hostKey: return error(.invalidArgument, "the host key of \(subject) is not in --known-hosts. \(replace)")
         case .certificate:
             return error(.invalidArgument, "node \(node) does not trust the certificate of \(subject). Use --cacert")
+        case .locked where !lines.contains(where: { $0.contains("locked exclusively") }):
+            return SwarmError(
+                .conflict,
+                "another backup or restore holds the lock of \(subject), and snapshots can be removed only while none "
+                    + "does. An admin finds it with 'swarmctl volume status'")
         case .locked:
             return error(
                 .conflict,
@@ -125,6 +134,11 @@ struct ResticFailure: Error, Sendable {
                 .deadlineExceeded, "\(subject) has stalled: node \(node) got no data through for \(text(limit))")
         case .silentCommand(let limit):
             return error(.deadlineExceeded, "the backup command wrote nothing for \(text(limit))")
+        case .slowCommand(let limit):
+            return error(
+                .deadlineExceeded,
+                "the backup command wrote less than 1 MiB in \(text(limit)). It was stopped, because its lock keeps "
+                    + "old snapshots at \(subject) from being removed")
         case .unknown: return error(.unavailable, "restic failed on node \(node) for \(subject)")
         }
     }

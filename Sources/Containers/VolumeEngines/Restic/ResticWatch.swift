@@ -9,9 +9,11 @@ package struct ResticLimits: Sendable {
     package var stall: Duration = .seconds(300)
     /// For more of a stream.
     package var silence: Duration = .seconds(3600)
+    /// For a further MiB of a stream, while restic holds its lock.
+    package var trickle: Duration = .seconds(6 * 3600)
     /// For another node's removal of old snapshots. A crashed node's lock becomes stale after 30 minutes.
     package var lock: Duration = .seconds(35 * 60)
-    /// For other backups to end, before old snapshots are removed.
+    /// For other backups to end, before a snapshot is removed on request.
     package var retentionLock: Duration = .seconds(60)
 
     package init() {}
@@ -29,6 +31,8 @@ struct ResticWatch: Sendable {
     private let startedAt: Instant
     private var workedAt: Instant
     private var starvedSince: (time: Instant, count: Int64)?
+    /// When the stream had last grown by a MiB.
+    private var grownAt: (time: Instant, count: Int64)?
     /// The bytes that restic had read and written at `workedAt`, apart from its output.
     private var transferred: Int64 = 0
     private var outputBytes: Int64 = 0
@@ -83,7 +87,9 @@ struct ResticWatch: Sendable {
         if retriesOpening, now - startedAt >= limits.opening { return diagnosis(or: .unreachable) }
         if let count {
             if starvedSince?.count != count { starvedSince = (now, count) }
+            if grownAt.map({ count - $0.count >= 1 << 20 }) ?? true { grownAt = (now, count) }
             workedAt = now
+            if now - (grownAt?.time ?? now) >= limits.trickle { return .slowCommand(limits.trickle) }
             return now - (starvedSince?.time ?? now) >= limits.silence ? .silentCommand(limits.silence) : nil
         }
         if let total, total - outputBytes - transferred >= Self.minimumRate * limit.components.seconds {

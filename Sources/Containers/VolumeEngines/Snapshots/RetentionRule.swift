@@ -6,7 +6,7 @@ package import SwarmModel
 package struct RetentionRule: Sendable {
     /// The tags of what was saved, such as a volume.
     let subject: [String]
-    private let series: [String]
+    let series: [String]
     private let host: String
     /// Nil keeps none.
     private let keep: BackupRetention?

@@ -7,18 +7,34 @@ package struct SnapshotKeeper: Sendable {
     private static let maximumForgotten: Int = 2000
 
     private let repository: ResticRepository
-    private let progress: ResticRepository.Progress
 
-    /// `progress` hears of waits for the repository's lock.
-    package init(_ repository: ResticRepository, progress: @escaping ResticRepository.Progress = { _ in }) {
-        (self.repository, self.progress) = (repository, progress)
-    }
+    package init(_ repository: ResticRepository) { self.repository = repository }
 
     package func apply(_ rules: [RetentionRule], sparing spared: [String]) async throws(SwarmError) {
         guard !rules.isEmpty else { return }
         try await remove(among: rules.map(\.subject), prunes: true) { all in
             rules.flatMap { $0.expired(among: all, sparing: spared) }
         }
+    }
+
+    /// Returns the IDs of the expired snapshots if a lock that is not stale keeps them, and else none.
+    func applyUnlessLocked(
+        _ rules: [RetentionRule], sparing spared: [String], only allowed: Set<String>? = nil
+    ) async throws(SwarmError) -> Set<String> {
+        var ids: [String] = []
+        for isFirst in [true, false] {
+            ids = try await choose(among: rules.map(\.subject)) { all in
+                rules.flatMap { $0.expired(among: all, sparing: spared) }.filter { allowed?.contains($0.id) ?? true }
+            }
+            do throws(ResticFailure) {
+                _ = try await removal(of: ids, prunes: true)?.run()
+                return []
+            } catch {
+                guard error.kind == .locked else { throw repository.described(error) }
+            }
+            if isFirst { _ = try? await ResticRun(repository, ["unlock"]).run() }
+        }
+        return Set(ids)
     }
 
     package func forget(_ snapshot: ResticSnapshot) async throws(SwarmError) {
@@ -46,14 +62,21 @@ package struct SnapshotKeeper: Sendable {
         among lists: [[String]], prunes: Bool, choose: @escaping @Sendable ([ResticSnapshot]) -> [ResticSnapshot]
     ) async throws(SwarmError) {
         let command: @Sendable () async throws(SwarmError) -> ResticRun? = { () throws(SwarmError) in
-            let chosen: [ResticSnapshot] = choose(try await repository.listing(lists + [[ResticSnapshot.pinTag]]))
-            let ids: [String] = chosen.prefix(Self.maximumForgotten).map(\.id)
-            return ids.isEmpty ? nil : ResticRun(repository, ["forget"] + (prunes ? ["--prune"] : []) + ids)
+            removal(of: try await self.choose(among: lists, choose), prunes: prunes)
         }
-        guard var first = try await command() else { return }
-        first.progress = progress
+        guard let first = try await command() else { return }
         do { _ = try await first.run(waitingForLock: repository.limits.retentionLock, renew: command) } catch {
             throw repository.described(error)
         }
+    }
+
+    private func choose(
+        among lists: [[String]], _ filter: ([ResticSnapshot]) -> [ResticSnapshot]
+    ) async throws(SwarmError) -> [String] {
+        filter(try await repository.listing(lists + [[ResticSnapshot.pinTag]])).prefix(Self.maximumForgotten).map(\.id)
+    }
+
+    private func removal(of ids: [String], prunes: Bool) -> ResticRun? {
+        ids.isEmpty ? nil : ResticRun(repository, ["forget"] + (prunes ? ["--prune"] : []) + ids)
     }
 }

@@ -84,6 +84,7 @@ struct VolumeText {
             case .stopping: "its tasks are stopping"
             case .finishing: "its tasks are stopped for the final pass"
             case .uploading: "the snapshot is being uploaded"
+            case .preparing where operation.action != .move: "it is running or waiting for its turn"
             default: "the data is being copied"
             }
         return "volume \(volume.name) \(work), begun \(ago(operation.startedAt)) (\(operation.cause)): \(step)"

@@ -83,6 +83,15 @@ import Testing
 
     private var problems: [String] { doctor().filter { $0.status == .problem }.map(\.message) }
 
+    @Test mutating func `the doctor reports a backup's warning until a backup has none`() throws {
+        var result = BackupResult(startedAt: swarm.now, endedAt: swarm.now, target: "s3", mode: .pause)
+        result.warning = "old snapshots were not removed"
+        try changeVolume { $0.add(result) }
+        #expect(doctor().contains { $0.message.hasSuffix("to s3 has a warning: old snapshots were not removed") })
+        try backUp(hoursAgo: 0)
+        #expect(!doctor().contains { $0.message.contains("has a warning") })
+    }
+
     @Test mutating func `a healthy service says where its data is, and the doctor only gives advice`() throws {
         try backUp(hoursAgo: 3)
         #expect(try swarm.finding("volumes").details == ["volume data is on node1, backed up to s3 3h ago"])

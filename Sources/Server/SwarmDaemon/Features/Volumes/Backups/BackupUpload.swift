@@ -10,6 +10,7 @@ struct BackupUpload: Sendable {
     let job: VolumeJob
     let settings: VolumeBackupSettings
     let repository: ResticRepository
+    let retention: DeferredRetention
     let progress: VolumeBackupRunner.Progress
 
     func send(from staging: BackupStaging) async throws(SwarmError) -> VolumeStepResult {
@@ -98,8 +99,8 @@ struct BackupUpload: Sendable {
         progress(VolumeProgress("removing old snapshots"))
         do throws(SwarmError) {
             // The new ones stay even if another node's clock was ahead.
-            try await SnapshotKeeper(repository, progress: progress)
-                .apply(rules + others, sparing: result.snapshots.values.map(\.id) + (job.spared ?? []))
+            try await retention.apply(
+                rules + others, in: repository, sparing: result.snapshots.values.map(\.id) + (job.spared ?? []))
             return nil
         } catch { return "old snapshots were not removed, and the next backup tries again: \(error)" }
     }

@@ -23,7 +23,8 @@ final class VolumeBackupRunner: Sendable {
     /// A backup of more bytes checks its target during the first pass. For a small one, that costs more than it saves.
     private static let earlyCheckBytes: Int64 = 1 << 30
 
-    let pools = VolumePools()
+    let pools: VolumePools
+    private let retention = DeferredRetention()
     private let context: NodeContext
     private let runtime: ContainerdRuntimeService
     private let finalPass: FinalPass
@@ -39,6 +40,7 @@ final class VolumeBackupRunner: Sendable {
         (context, runtime, self.stagingDirectory) = (node.context, host.runtime, stagingDirectory)
         finalPass = FinalPass(runtime: host.runtime, readiness: node.readiness)
         self.room = room
+        pools = VolumePools(memoryBytes: node.context.facts.memoryBytes)
         trial = ImageTrial(
             runtime: host.runtime, prober: node.context.ports.prober, hostname: node.context.facts.hostname)
     }
@@ -58,7 +60,8 @@ final class VolumeBackupRunner: Sendable {
     ) async throws(SwarmError) -> VolumeStepResult {
         guard let settings = job.operation.backup else { throw SwarmError(.internal, "the operation is no backup") }
         let repository: ResticRepository = try repository(settings.target, job)
-        let upload = BackupUpload(job: job, settings: settings, repository: repository, progress: progress)
+        let upload = BackupUpload(
+            job: job, settings: settings, repository: repository, retention: retention, progress: progress)
         return try await withStaging(of: job.operation.id) { directory throws(SwarmError) in
             let staging = BackupStaging(
                 directory: directory, sources: sources, operation: job.operation, room: room, progress: progress)
@@ -70,7 +73,7 @@ final class VolumeBackupRunner: Sendable {
                 if await !staging.isComplete { try await finish(staging, direct, pause: nil) }
                 return VolumeStepResult()
             }
-            let pool: AsyncPool = job.operation.phase == .preparing ? pools.backups : pools.uploads
+            let pool: VolumePool = job.operation.phase == .preparing ? pools.backups : pools.uploads
             return try await pool.run(job.operation, progress) { [self] () throws(SwarmError) in
                 if settings.mode == .command { return try await upload.dump(sources, runtime) }
                 if job.operation.phase == .preparing {
