@@ -9,7 +9,7 @@ export DAEMON_ARGS="--metrics-addr 0.0.0.0:9323"
 if is_selected teams.sh:every-request; then
   export SWARMD_GOSSIP_PROFILE=lan
 else
-  ROWS="mounts secret-variables"
+  ROWS="mounts environment"
 fi
 NODE_MEMORY=512M cluster up 3 --managers 3 >/dev/null
 first=$(leader)
@@ -52,7 +52,7 @@ for name in shop_a shop_b shop_c; do
     --backup-target store --backup-command 'sleep 9999' --update-monitor 1s busybox:latest sleep 9999 >/dev/null
   shop volume backup -d $name >/dev/null
 done
-third_waits() { shop volume status | finds -i 'share'; }
+third_waits() { shop volume status 2>&1 | finds 'shop_c is waiting for its turn'; }
 eventually 30 "the third backup says that it waits" third_waits
 
 echo "== it sends the largest requests, and leaves others unfinished"
@@ -68,7 +68,8 @@ done
 echo "== it has filled its shares"
 blog_works $((++round))
 cluster ctl "$first" token create -q --role viewer late >/dev/null
-refused 'share' shop service ls
+is_full() { { shop service ls 2>&1 || true; } | finds 'stack shop'; }
+eventually 10 "the team's own request is refused" is_full
 kill $flood
 eventually 30 "the team gets its share back" shop service ls
 

@@ -68,4 +68,7 @@ leave_unfinished(connections=200, bodies=1)
 send_largest()
 leave_unfinished(connections=600, bodies=80)
 MARKER.touch()
-time.sleep(600)
+# The manager ends unfinished requests, which frees places. The marker goes with the cluster.
+while MARKER.exists():
+    abandon(head("GET /events"), 10)
+    time.sleep(1)
