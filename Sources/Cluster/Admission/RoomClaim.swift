@@ -15,8 +15,8 @@ struct RoomClaim {
 
     var reservesRoom: Bool { task.reservesRoom }
 
-    /// Whether it has larger tasks than the other, or more of them.
-    func exceeds(_ other: RoomClaim) -> Bool { task.reservesMore(than: other.task) || count > other.count }
+    /// Whether it has larger tasks than the other. Their number is free, so that a scale-down can be undone.
+    func exceeds(_ other: RoomClaim) -> Bool { task.reservesMore(than: other.task) }
 
     var obstaclesToPreemption: [String] {
         let limit: Int64 = TaskPriority.longestStop.components.seconds / 60
@@ -29,8 +29,6 @@ struct RoomClaim {
         ]
         return all.filter(\.applies).map(\.text)
     }
-
-    private var count: UInt64 { spec.isJob ? spec.maxConcurrent : spec.options.autoscaleMax ?? spec.replicas }
 
     /// Whether its tasks write to a local volume, or can come to claim a tracked one.
     private var hasData: Bool {

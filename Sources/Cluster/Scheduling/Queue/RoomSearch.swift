@@ -98,8 +98,13 @@ struct RoomSearch {
 }
 
 extension SwarmTask {
-    /// Sparing the small tasks first leaves few victims. Of equal ones, the newest loses the least work.
-    fileprivate func sparingOrder(in store: ObjectStore) -> (Int, Int64, Int64, Timestamp, ObjectID) {
-        (-store.priority(of: self), bookedResources?.memoryBytes ?? 0, bookedResources?.nanoCPUs ?? 0, createdAt, id)
+    /// A global task can run nowhere else. Sparing the small tasks first leaves few victims. Of equal ones, the newest
+    /// loses the least work.
+    fileprivate func sparingOrder(in store: ObjectStore) -> (Int, Int, Int64, Int64, Timestamp, ObjectID) {
+        let isGlobal: Bool = store.services[store.main(of: self).serviceID ?? ""]?.spec.isGlobal == true
+        return (
+            -store.priority(of: self), isGlobal ? 0 : 1, bookedResources?.memoryBytes ?? 0,
+            bookedResources?.nanoCPUs ?? 0, createdAt, id
+        )
     }
 }

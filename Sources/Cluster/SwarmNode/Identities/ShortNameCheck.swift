@@ -32,6 +32,12 @@ package struct ShortNameCheck {
                     + "service's: have its clients verify \(names.full), or the URI")
         } else if let notice = notice(about: service) {
             warnings.append("\(notice.problem): \(notice.remedy)")
+        } else if spec.options.identityShortName, service.imposedRules?.omitsShortName == true,
+            spec.labels?[ServiceOptionTable.prefix + "identity.short-name"] != nil
+        {
+            warnings.append(
+                "identity.short-name=true has no effect on service \(spec.name), because \(names.short) could be "
+                    + "another service's name: have its clients verify \(names.full), or the URI")
         }
         return warnings
     }
@@ -44,7 +50,7 @@ package struct ShortNameCheck {
         else { return nil }
         return (
             "the certificates of service \(spec.name) still have the name \(names.short), which could be another "
-                + "service's",
+                + "service's, and which it loses if it is removed and created again",
             (store.featureLevel >= .safeguards ? "" : "upgrade all nodes, ")
                 + "have its clients verify \(names.full) or the URI, and then give \(names.full) the label "
                 + "\(ServiceOptionTable.prefix)identity.short-name=false"

@@ -28,6 +28,12 @@ struct ShortNameTests {
         #expect(try names("shop_proxy") + names("shop_blog_web") == ["shop_blog_web", "shop_blog_web"])
     }
 
+    @Test mutating func `asking for such a name warns that it has no effect`() throws {
+        try swarm.deploy("shop_blog_web", identity)
+        #expect(try swarm.update("shop_blog_web") { $0.set("identity.short-name", "true") }.contains("has no effect"))
+        #expect(try names("shop_blog_web") == ["shop_blog_web"])
+    }
+
     @Test mutating func `a service outside stacks keeps its name, and takes none away`() throws {
         try swarm.create("vault", 1)
         for name in ["shop_vault", "shop_db"] { try swarm.deploy(name, identity) }

@@ -52,6 +52,13 @@ struct PriorityGuardTests {
         #expect(swarm.counts("a_agent") == [1])
     }
 
+    @Test mutating func `a replica is preempted before a global task of its priority`() throws {
+        try swarm.deploy("a_work", low, cpus: 2)
+        try swarm.deploy("a_agent", low, cpus: 2, Self.global)
+        try swarm.job("b_job", 1, cpus: 2)
+        #expect(swarm.counts("a_agent") == [1] && swarm.counts("a_work") == [0])
+    }
+
     // MARK: The queue
 
     @Test mutating func `a sticky slot gains no place in the queue`() throws {
@@ -167,6 +174,7 @@ struct PriorityGuardTests {
         let low = low
         #expect(swarm.refusal { try $0.deploy("a_new", low, cpus: 1, shield.apply) }.contains("must give way"))
         try swarm.update("a_old") { $0.taskTemplate.containerSpec?.image = "v2" }
+        for count: UInt64 in [0, 1] { try swarm.update("a_old") { $0.mode.replicated?.replicas = count } }
         let growth = swarm.refusal {
             try $0.update("a_old") { $0.taskTemplate.resources?.reservations?.nanoCPUs = 2_000_000_000 }
         }
