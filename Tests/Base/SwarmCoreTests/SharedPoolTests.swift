@@ -30,7 +30,7 @@ import Testing
         #expect(served == [[5], [6], [4]])
     }
 
-    @Test func `a wait has a position, a bound and a deadline, and names no other stack`() {
+    @Test func `a wait has a position and a bound, and names no other stack`() {
         var pool = SharedPool<Int>(Self.limits)
         for (id, owner) in [shop, shop, blog, blog, shop, shop, shop, wiki].enumerated() {
             _ = pool.claim(id, for: owner)
@@ -43,8 +43,6 @@ import Testing
                 == "waiting for its turn: backups are limited to 4 at a time for all stacks together")
         _ = pool.claim(8, for: shop)
         #expect(pool.wait(of: 8) == nil && !pool.holds(8))
-        let overdue: [[Int]] = [9, 10, 60].map { (second: Int) in pool.overdue(at: .zero + .seconds(second)) }
-        #expect(overdue == [[], [4, 5, 6, 7], Array(0...7)])
     }
 
     @Test(arguments: 1...40) func `any sequence keeps the limits, and serves every waiter`(seed: Int) {

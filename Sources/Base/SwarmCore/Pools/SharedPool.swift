@@ -15,8 +15,6 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
         let accounts: [PoolOwner]
         let weight: Int
         let number: UInt64
-        /// When it began to wait, or to hold.
-        var since: Instant
         var isHeld: Bool = false
     }
 
@@ -40,8 +38,8 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
     package func used(by owner: PoolOwner) -> Int { load(of: owner.accounts) }
 
     /// Takes a place if one is free now. Returns nil if it did, and else the reason.
-    package mutating func take(_ id: ID, for owner: PoolOwner, weight: Int = 1, at now: Instant = .zero) -> PoolWait? {
-        switch claim(id, for: owner, weight: weight, mayWait: false, at: now) {
+    package mutating func take(_ id: ID, for owner: PoolOwner, weight: Int = 1) -> PoolWait? {
+        switch claim(id, for: owner, weight: weight, mayWait: false) {
         case .granted: nil
         case .waiting(let wait), .refused(let wait): wait
         }
@@ -51,15 +49,15 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
     ///
     /// A weight above the owner's share counts as the whole share, so that such work runs alone.
     package mutating func claim(
-        _ id: ID, for owner: PoolOwner, weight: Int = 1, mayWait: Bool = true, at now: Instant = .zero
+        _ id: ID, for owner: PoolOwner, weight: Int = 1, mayWait: Bool = true
     ) -> Outcome {
         guard claims[id] == nil else { return wait(of: id).map(Outcome.waiting) ?? .granted }
         lastNumber += 1
         let claim = Claim(
             owner: owner, accounts: owner.accounts, weight: min(max(weight, 0), limits.share(of: owner)),
-            number: lastNumber, since: now)
+            number: lastNumber)
         if lines[owner] == nil, fitsShare(claim), fitsPool(claim), owner == .admin || !isBehindOthers(claim) {
-            hold(id, claim, at: now)
+            hold(id, claim)
             return .granted
         }
         let waiting: Int = claim.accounts.map { queued[$0] ?? 0 }.max() ?? 0
@@ -71,7 +69,7 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
     }
 
     /// Ends a claim, held or waiting. Returns the claims that have got a place through this.
-    @discardableResult package mutating func release(_ id: ID, at now: Instant = .zero) -> [ID] {
+    @discardableResult package mutating func release(_ id: ID) -> [ID] {
         guard let claim = claims.removeValue(forKey: id) else { return [] }
         if claim.isHeld {
             used -= claim.weight
@@ -82,7 +80,7 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
         var granted: [ID] = []
         while let (id, claim) = next() {
             leaveLine(id, claim)
-            hold(id, claim, at: now)
+            hold(id, claim)
             granted.append(id)
         }
         return granted
@@ -102,15 +100,6 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
             for (index, id) in line.enumerated() { waits[id] = claims[id].map { reason(for: $0, position: index + 1) } }
         }
         return waits
-    }
-
-    /// The claims that have waited or held for too long, oldest first. The caller ends their work and releases them.
-    package func overdue(at now: Instant) -> [ID] {
-        let late: [ID: Claim] = claims.filter { _, claim in
-            guard let limit = claim.isHeld ? limits.hold : limits.wait else { return false }
-            return now - claim.since >= limit
-        }
-        return late.sorted { $0.value.number < $1.value.number }.map(\.key)
     }
 
     /// The first claim of each line that its own share has room for.
@@ -149,9 +138,9 @@ package struct SharedPool<ID: Hashable & Sendable>: Sendable {
             limits: limits, owner: claim.owner, cause: fitsShare(first) ? .wholePool : .ownShare, position: position)
     }
 
-    private mutating func hold(_ id: ID, _ claim: Claim, at now: Instant) {
+    private mutating func hold(_ id: ID, _ claim: Claim) {
         var claim: Claim = claim
-        (claim.isHeld, claim.since) = (true, now)
+        claim.isHeld = true
         claims[id] = claim
         used += claim.weight
         Self.add(claim.weight, to: claim.accounts, in: &held)
