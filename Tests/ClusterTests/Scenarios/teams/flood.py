@@ -18,7 +18,8 @@ held = []
 
 
 def head(line, length=0):
-    return f"{line} HTTP/1.1\r\nHost: engine\r\nAuthorization: Bearer {TOKEN}\r\nContent-Length: {length}\r\n\r\n".encode()
+    headers = f"Host: engine\r\nAuthorization: Bearer {TOKEN}\r\nContent-Length: {length}\r\n"
+    return f"{line} HTTP/1.1\r\n{headers}\r\n".encode()
 
 
 def abandon(data, count):
