@@ -31,8 +31,9 @@ struct FilterReport {
     }
 
     func checks(_ fit: NodeSurvey.Fit) -> [Explanation.Check] {
-        requirements.map { requirement in
-            let isPassed = !fit.unmet.contains(requirement)
+        let unmet: Set<Requirement> = Set(fit.unmet)
+        return requirements.map { requirement in
+            let isPassed = !unmet.contains(requirement)
             var check = Explanation.Check(
                 filter: requirement.filter, isPassed: isPassed, detail: detail(requirement, fit, isPassed: isPassed))
             switch requirement {

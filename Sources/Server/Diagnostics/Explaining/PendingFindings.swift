@@ -77,7 +77,7 @@ struct PendingFindings {
             }
         }
         // The nodes that fail the fewest filters need the smallest change.
-        let nearest = groups.filter { $0.unmet.count == groups[0].unmet.count }.flatMap(\.unmet)
+        let nearest = Set(groups.filter { $0.unmet.count == groups[0].unmet.count }.flatMap(\.unmet))
         finding.remedies += requirements.filter(nearest.contains).map { $0.remedy(for: service, context) }
         if let partner = context.store.tasks[tasks[0].partnerID ?? ""]?.serviceName {
             finding.details.append(
