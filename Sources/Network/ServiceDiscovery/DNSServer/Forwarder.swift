@@ -8,10 +8,8 @@ import Synchronization
 ///
 /// Queries that ask the same while one is on its way wait for its answer.
 final class Forwarder: Sendable {
-    /// Distinct queries in flight to the host's servers, or to one container's own. Further ones are refused at once.
+    /// Distinct queries in flight to one container's own servers. Further ones are refused at once.
     static let concurrentMax = 1024
-    /// The same for the whole node.
-    static let totalMax = 4096
     /// Askers that wait for one answer.
     static let waitersMax = 256
     /// With more queries in flight than this, an answered one does not wait for a slow server's late response.
@@ -31,6 +29,8 @@ final class Forwarder: Sendable {
     }
 
     private struct State {
+        /// Holds a place for each key of `waiters`.
+        var pool: SharedPool<UpstreamCache.Key>
         var cache = UpstreamCache()
         var waiters: [UpstreamCache.Key: [Waiter]] = [:]
         /// By ``UpstreamRoute/containerID``.
@@ -38,12 +38,14 @@ final class Forwarder: Sendable {
         var lastNumber: UInt = 0
     }
 
-    private let state = Mutex(State())
+    private let state: Mutex<State>
     private let counters: NameCounters
     private let host: HostResolverFile
     private let connector: UpstreamConnector
 
-    init(counters: NameCounters, host: HostResolverFile, connector: UpstreamConnector) {
+    init(counters: NameCounters, host: HostResolverFile, connector: UpstreamConnector, share: Int) {
+        let limits = PoolLimits("forwarded DNS queries", places: 4096, share: share, reserved: 0, hold: nil)
+        state = Mutex(State(pool: SharedPool(limits)))
         (self.counters, self.host, self.connector) = (counters, host, connector)
     }
 
@@ -103,8 +105,8 @@ final class Forwarder: Sendable {
                 state.waiters[key]?.append(waiter)
                 return .wait
             }
-            let inFlight = state.upstreams[route.containerID]?.queries.count ?? 0
-            guard inFlight < Self.concurrentMax, state.waiters.count < Self.totalMax else { return .refuse }
+            let inFlight = route.containerID.flatMap { state.upstreams[$0]?.queries.count } ?? 0
+            guard inFlight < Self.concurrentMax, state.pool.take(key, for: route.owner) == nil else { return .refuse }
             state.waiters[key] = [waiter]
             state.lastNumber &+= 1
             let number = state.lastNumber
@@ -161,6 +163,7 @@ final class Forwarder: Sendable {
                 }
                 let isBusy = (state.upstreams[owner]?.queries.count ?? 0) > Self.lingeringMax
                 let waiters = state.waiters.removeValue(forKey: key) ?? []
+                state.pool.release(key)
                 return (waiters, isBusy ? state.upstreams[owner]?.queries[number] : nil)
             }
             for waiter in waiters { waiter(response?.bytes) }

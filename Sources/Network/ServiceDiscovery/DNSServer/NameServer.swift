@@ -25,11 +25,12 @@ package actor NameServer {
     /// - Parameters:
     ///   - host: names the servers for containers that have none of their own.
     ///   - upstreamPort: their port, 53 but in tests.
-    package init(host: HostResolverFile, upstreamPort: UInt16 = 53) throws(SwarmError) {
+    ///   - share: how many distinct queries of one stack may wait for a server.
+    package init(host: HostResolverFile, upstreamPort: UInt16 = 53, share: Int = 1536) throws(SwarmError) {
         let datagrams = try DatagramLoop(shared)
         let connector = UpstreamConnector(port: upstreamPort, datagrams: datagrams)
         loop = datagrams
-        forwarder = Forwarder(counters: shared.counters, host: host, connector: connector)
+        forwarder = Forwarder(counters: shared.counters, host: host, connector: connector, share: share)
     }
 
     /// Names that are gone are gone before the balancer lets their containers go.

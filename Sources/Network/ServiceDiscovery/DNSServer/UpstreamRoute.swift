@@ -42,9 +42,11 @@ struct UpstreamRoute: Sendable {
     let searchDomains: [String]
     /// Routes with different scopes do not share cached responses.
     let cacheScope: String
+    let owner: PoolOwner
 
     init(_ view: ScopeBox.View, host: ResolverConfiguration) {
         containerID = view.upstreams?.containerID
+        owner = PoolOwner(stack: view.scope.stack)
         let all = view.upstreams?.servers ?? host.nameservers.map { UpstreamServer(address: $0) }
         servers = Array(all.prefix(Self.maximumServers))
         options = ForwardingOptions(view.scope.options.isEmpty ? host.options : view.scope.options)

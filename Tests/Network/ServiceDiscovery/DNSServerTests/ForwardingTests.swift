@@ -59,12 +59,13 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
 @Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct ForwardingTests {
     /// Creates two namespaces with only loopback, and a name server whose container IDs are their names.
     private func withContainers(
-        _ file: TemporaryResolverFile, port: Int = 53, _ body: (NameServer, String, String) async throws -> Void
+        _ file: TemporaryResolverFile, port: Int = 53, share: Int = 64,
+        _ body: (NameServer, String, String) async throws -> Void
     ) async throws {
         let names = (0..<2).map { _ in "dns\(getpid())\(UInt32.random(in: 0 ... .max))" }
         for name in names { _ = shell("ip netns add \(name); nsenter --net=/run/netns/\(name) ip link set lo up") }
         defer { for name in names { _ = shell("ip netns del \(name)") } }
-        let server = try NameServer(host: HostResolverFile(path: file.path), upstreamPort: UInt16(port))
+        let server = try NameServer(host: HostResolverFile(path: file.path), upstreamPort: UInt16(port), share: share)
         try await body(server, names[0], names[1])
         await server.shutdown()
         withExtendedLifetime(file) {}
@@ -116,6 +117,21 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
             #expect(dig(second, "a.test").contains("SERVFAIL"))
             try await truncating.close()
         }
+    }
+
+    @Test func `one stack's unanswered queries leave another stack its share`() async throws {
+        let upstream = try await Upstream()
+        let file = try TemporaryResolverFile("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
+        try await withContainers(file, port: upstream.port, share: 1) { server, first, second in
+            var (shop, blog) = (ResolverScope(networks: []), ResolverScope(networks: []))
+            (shop.stack, blog.stack) = ("shop", "blog")
+            try await server.attach([first: shop, second: blog], upstreams: [:])
+            _ = dig(first, "+time=1 silent.test")
+            #expect(dig(first, "absent.test").contains("REFUSED"))
+            #expect(dig(second, "+short a.test") == "192.0.2.1")
+            #expect(dig(second, "absent.test").contains("NXDOMAIN"))
+        }
+        try await upstream.stop()
     }
 
     @Test func `a running container follows the host's file, also if its only own server is this one`() async throws {
