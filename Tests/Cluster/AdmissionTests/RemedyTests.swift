@@ -5,7 +5,7 @@ import SwarmModel
 import Testing
 
 struct RemedyTests {
-    enum Wish: CaseIterable {
+    enum Need: CaseIterable {
         case network, secret, config, volume, image, runtime, priority, egress
 
         func spec(in stack: String?) -> ServiceSpec {
@@ -47,8 +47,8 @@ struct RemedyTests {
             .map { $0.replacing("\"", with: "").split(separator: " ").dropFirst(3).map(String.init) }
     }
 
-    @Test(arguments: Wish.allCases) mutating func `a remedy admits the request, and nobody else`(wish: Wish) throws {
-        let all = commands(wish.spec(in: "shop"))
+    @Test(arguments: Need.allCases) mutating func `a remedy admits the request, and nobody else`(need: Need) throws {
+        let all = commands(need.spec(in: "shop"))
         let words = try #require(all.first)
         #expect(all.count == 1 && words.count == 3 && words.last == "shop")
         var policy = StackPolicy()
@@ -58,13 +58,13 @@ struct RemedyTests {
         default: policy.maxPriority = Int(words[1])
         }
         try swarm.set(policy, for: words[2])
-        #expect(refusals(wish.spec(in: "shop")).isEmpty && !refusals(wish.spec(in: "blog")).isEmpty)
-        for other in Wish.allCases where other != wish { #expect(!refusals(other.spec(in: "shop")).isEmpty) }
+        #expect(refusals(need.spec(in: "shop")).isEmpty && !refusals(need.spec(in: "blog")).isEmpty)
+        for other in Need.allCases where other != need { #expect(!refusals(other.spec(in: "shop")).isEmpty) }
     }
 
-    @Test(arguments: Wish.allCases.filter { $0 != .image })
-    func `a service outside stacks is sent into one, and not to the default policy`(wish: Wish) {
-        #expect(commands(wish.spec(in: nil)).map(\.last) == ["STACK"])
+    @Test(arguments: Need.allCases.filter { $0 != .image })
+    func `a service outside stacks is sent into one, and not to the default policy`(need: Need) {
+        #expect(commands(need.spec(in: nil)).map(\.last) == ["STACK"])
     }
 
     @Test(arguments: ["*", "vault_*", "v{{.Task.Slot}}", "{{.Node.Hostname}}", "a$(reboot)", "a --default"])
