@@ -30,6 +30,11 @@ struct AddressBook {
     private let count: Int
     /// The offset in the range at which the search continues.
     private var position = 0
+    /// How many addresses the search for one that was never used has passed.
+    private var searched: Int = 0
+    /// Addresses that were in use before, in the order in which they were freed. Some may be taken again.
+    private var freed: ArraySlice<IPv4Address> = []
+    private var usedBefore: Set<IPv4Address> = []
 
     /// A book in which only the network's own addresses are used; nil if the network has no room at all.
     init?(of network: Network) {
@@ -66,6 +71,13 @@ struct AddressBook {
             }
         }
         if let highest, range.contains(highest) { position = Int(highest.value - range.lowerBound.value + 1) % count }
+        let recorded: [IPv4Address] = draft.base.freed.addresses(onNetwork: network.id)
+        usedBefore = Set(recorded)
+        // These were freed under an earlier release, or too long ago for the record.
+        let earlier: [IPv4Address] = holders.filter { !usedBefore.contains($0.key) }
+            .sorted { ($0.value.endedAt, $0.key) < ($1.value.endedAt, $1.key) }.map(\.key)
+        usedBefore.formUnion(earlier)
+        freed = (earlier + recorded).filter(range.contains)[...]
         reserve(for: replacements.filter { $0.networkIDs.contains(network.id) }, holders)
     }
 
@@ -88,11 +100,16 @@ struct AddressBook {
 
     func isTaken(_ address: IPv4Address) -> Bool { taken.contains(address) }
 
-    /// The next free address after the highest one known, wrapping around. It stays free until it is taken.
+    /// The next address that was never used, or else the one that has been free longest. It stays free until taken.
     mutating func nextFree() -> IPv4Address? {
         guard freeCount > 0 else { return nil }
-        while taken.contains(range.lowerBound.advanced(by: position)) { position = (position + 1) % count }
-        return range.lowerBound.advanced(by: position)
+        while searched < count {
+            let address: IPv4Address = range.lowerBound.advanced(by: position)
+            if !taken.contains(address), !usedBefore.contains(address) { return address }
+            (position, searched) = ((position + 1) % count, searched + 1)
+        }
+        while let oldest = freed.first, taken.contains(oldest) { freed = freed.dropFirst() }
+        return freed.first
     }
 
     /// The address that the task would get.
@@ -106,7 +123,9 @@ struct AddressBook {
         take(address)
         guard let reserved = reservations.removeValue(forKey: taskID)?.address, reserved != address else { return }
         taken.remove(reserved)
-        if range.contains(reserved) { freeCount += 1 }
+        guard range.contains(reserved) else { return }
+        freeCount += 1
+        freed.append(reserved)
     }
 
     mutating func take(_ address: IPv4Address) {

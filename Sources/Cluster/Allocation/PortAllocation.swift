@@ -39,7 +39,9 @@ enum PortAllocation {
             ports[index].publishedPort = number.flatMap { taken.insert($0).inserted ? $0 : nil }
         }
         taken.formUnion(reserved)
-        var free = PortConfig.dynamicRange.filter { !taken.contains($0) }[...]
+        // A number that was freed comes last: outside proxies may still send to it.
+        let freed: [UInt32] = store.freed.ports.filter { taken.insert($0).inserted }
+        var free = (PortConfig.dynamicRange.filter { !taken.contains($0) } + freed)[...]
         for index in dynamic where ports[index].isDynamic { ports[index].publishedPort = free.popFirst() }
         return ports
     }

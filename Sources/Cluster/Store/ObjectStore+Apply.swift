@@ -18,6 +18,8 @@ extension ObjectStore {
         for action in transaction.actions {
             if let change = perform(action, at: index, time: transaction.time) {
                 commit.changes.append(change)
+                let networks: Table<Network> = self.networks
+                freed.record(change, networks: networks)
             } else {
                 commit.rejected.append(action)
             }

@@ -24,6 +24,7 @@ package struct ObjectStore: Sendable {
     package internal(set) var unknownFields: UnknownFields {
         get { fields.unknownFields } _modify { yield &fields.unknownFields }
     }
+    package internal(set) var freed: FreedAddresses { get { fields.freed } _modify { yield &fields.freed } }
     /// Tasks that wait for the planner: for their addresses, for a node, to be forgotten.
     var newTasks: TreeSet<ObjectID> { get { fields.newTasks } _modify { yield &fields.newTasks } }
     var pendingTasks: TreeSet<ObjectID> { get { fields.pendingTasks } _modify { yield &fields.pendingTasks } }
@@ -136,6 +137,7 @@ package struct ObjectStore: Sendable {
         var resources: Table<CustomResource> = Table<CustomResource>()
         var featureLevelInUse: FeatureLevel = FeatureLevel.base
         var unknownFields: UnknownFields = UnknownFields()
+        var freed: FreedAddresses = FreedAddresses()
         var newTasks: TreeSet<ObjectID> = []
         var pendingTasks: TreeSet<ObjectID> = []
         var removableTasks: TreeSet<ObjectID> = []

@@ -7,11 +7,13 @@ package struct StoreImage: Sendable, Equatable {
     /// In the order of ``ObjectKind``, then of their identifiers, so that equal stores have equal images.
     package var objects: [StoreObject]
     package var unknownFields = UnknownFields()
+    private var freed: FreedAddresses
 
     package init(_ store: ObjectStore) {
         index = store.index
         objects = ObjectKind.allCases.flatMap { StoreTable(of: $0).objects(store) }
         unknownFields = store.unknownFields
+        freed = store.freed
     }
 
     /// The store that this image was taken of, indexes rebuilt.
@@ -19,6 +21,7 @@ package struct StoreImage: Sendable, Equatable {
         var store = ObjectStore()
         store.index = index
         store.unknownFields = unknownFields
+        store.freed = freed
         for object in objects { store.put(object, replacing: nil) }
         return store
     }
@@ -31,6 +34,7 @@ extension StoreImage: KeepsUnknownFields {
         try DataFormat.check(format ?? 1, of: "the snapshot of the swarm's state")
         index = try container.decode(UInt64.self, forKey: format == nil ? .index : .appliedIndex)
         objects = try ObjectKind.allCases.flatMap { try StoreTable(of: $0).decode(container) }
+        freed = try container.decodeIfPresent(FreedAddresses.self, forKey: .freedAddresses) ?? FreedAddresses()
     }
 
     package func encode(to encoder: any Encoder) throws { try store.encode(to: encoder) }
@@ -52,11 +56,12 @@ extension ObjectStore: Encodable, WritesUnknownFields {
             try container.encode(index, forKey: .appliedIndex)
         }
         for kind in ObjectKind.allCases { try StoreTable(of: kind).encode(self, &container) }
+        if !freed.isEmpty { try container.encode(freed, forKey: .freedAddresses) }
     }
 }
 
 private enum ImageKey: CodingKey {
-    case formatVersion, index, appliedIndex
+    case formatVersion, index, appliedIndex, freedAddresses
     case cluster, nodes, networks, services, secrets, configs, tasks, resources
 }
 
