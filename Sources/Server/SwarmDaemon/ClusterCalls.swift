@@ -18,6 +18,8 @@ enum ClusterCall {
     static let challenge = NodeCall<Anyone, Void, [UInt8]>(
         "ca.challenge", since: .base, request: .empty, response: .bytes)
     static let reenrol = NodeCall<Anyone, ReenrolmentRequest, RenewalGrant>("ca.reenrol", since: .base)
+    /// The same node asks any other for the managers' addresses.
+    static let managers = NodeCall<Anyone, ReenrolmentRequest, [String]>("ca.managers", since: .safeguards)
     /// A node asks for a certificate over a new key, in the role that the store gives it.
     static let renew = NodeCall<StoredNode, RenewalRequest, RenewalGrant>("ca.renew", since: .base)
     /// A node says what it is and where: after a restart, or on another address.

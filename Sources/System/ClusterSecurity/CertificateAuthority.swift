@@ -106,12 +106,6 @@ package struct CertificateAuthority: Sendable {
             throw SwarmError(
                 .invalidArgument, "certificate expiry must be at least 1h0m0s, not \(validity.inWords)")
         }
-        guard now < root.validUntil else {
-            throw SwarmError(
-                .failedPrecondition,
-                "the cluster's CA certificate expired at \(root.validUntil): make a new one with \"docker swarm ca "
-                    + "--rotate\"")
-        }
         var dnsNames = Self.dnsNames(of: node)
         for name in names where NodePrincipal.isName(name) && !dnsNames.contains(name) {
             dnsNames.append(name)
@@ -123,11 +117,14 @@ package struct CertificateAuthority: Sendable {
                     organization: node.clusterID),
                 publicKey: request.publicKey, serial: X509Template.randomSerial(),
                 notBefore: now.seconds - Self.backdate.components.seconds,
-                notAfter: min((now + validity).seconds, root.notAfter), usage: .peer, dnsNames: dnsNames
+                notAfter: min((now + validity).seconds, latestEnd(at: now)), usage: .peer, dnsNames: dnsNames
             ).signed(by: key, issuer: root)
         }
         return [leaf] + (crossSigned.map { [$0] } ?? [])
     }
+
+    /// Releases before 0.5 refuse a certificate that outlives its root. From the root's last day on, nodes need one.
+    private func latestEnd(at now: Timestamp) -> Int64 { now + Self.backdate < root.validUntil ? root.notAfter : .max }
 
     /// What every certificate of `node` names beside its subject.
     package static func dnsNames(of node: NodePrincipal) -> [String] {
@@ -159,11 +156,11 @@ package struct CertificateAuthority: Sendable {
                 "it is valid from \(certificate.validFrom) until \(certificate.validUntil), and this manager's clock "
                     + "says \(now)")
         }
-        guard certificate.notAfter <= root.notAfter else {
+        guard certificate.notAfter <= latestEnd(at: now) else {
             throw refusal("it outlives the swarm's root CA, which expires at \(root.validUntil)")
         }
         do throws(X509Distrust) {
-            try X509Verification.verify([certificate], roots: [root], at: now.seconds)
+            try X509Verification.verify([certificate], roots: [root], at: now.seconds, checksRootDates: false)
         } catch { throw refusal("\(error.reason)") }
         return [certificate] + (crossSigned.map { [$0] } ?? [])
     }
@@ -176,18 +173,12 @@ package struct CertificateAuthority: Sendable {
             throw SwarmError(
                 .invalidArgument, "the new CA has the key of the old one: rotation needs a new key")
         }
-        guard now < root.validUntil else {
-            throw SwarmError(
-                .failedPrecondition,
-                "the CA certificate expired at \(root.validUntil) and cannot cross-sign a new one: "
-                    + "nodes must join again")
-        }
         let cross = try Self.signing("the cross-signed root") { () throws(CryptoError) in
             var template = X509Template(
                 subject: successor.root.subject, publicKey: successor.key.subjectPublicKeyInfo,
                 serial: X509Template.randomSerial(),
-                notBefore: now.seconds - Self.backdate.components.seconds,
-                notAfter: min(root.notAfter, successor.root.notAfter), usage: .authority(pathLength: 0))
+                notBefore: min(root.notBefore, now.seconds - Self.backdate.components.seconds),
+                notAfter: max(root.notAfter, successor.root.notAfter), usage: .authority(pathLength: 0))
             // Certificates name their issuer by it, and other tools make it of the key in other ways.
             template.subjectKeyIdentifier = successor.root.subjectKeyIdentifier
             return try template.signed(by: key, issuer: root)

@@ -14,7 +14,7 @@ package struct RootWish: Sendable, Equatable {
         case stay
         /// What is under way already is what is asked for.
         case goOn
-        /// Signed by the present root, too.
+        /// Signed by the present root too, unless it has the same key.
         case begin(CertificateAuthority)
     }
 
@@ -62,10 +62,20 @@ package struct RootWish: Sendable, Equatable {
         }
         let authority = try CertificateAuthority.imported(certificatePEM: certificate, keyPEM: key, at: now)
         if root == present.root { return .stay }
-        guard root.publicKey != present.root.publicKey else {
-            throw SwarmError(.invalidArgument, "Cannot update to a cert with an identical key")
-        }
         if root == successor { return .goOn }
+        guard root.publicKey != present.root.publicKey else {
+            // The nodes' certificates name their issuer by these two, so they stay valid.
+            guard root.subject.der == present.root.subject.der,
+                root.subjectKeyIdentifier == present.root.subjectKeyIdentifier, root.notAfter > present.root.notAfter
+            else {
+                throw SwarmError(
+                    .invalidArgument,
+                    "Cannot update to a cert with an identical key, unless it renews the root: it needs the same "
+                        + "subject (\(present.root.subject)) and subject key identifier, and must expire after "
+                        + "\(present.root.validUntil)")
+            }
+            return .begin(authority)
+        }
         return .begin(try present.crossSigning(authority, at: now))
     }
 }

@@ -3,7 +3,8 @@ package import SwarmCore
 
 /// The roots that a node believes, and the cluster whose nodes it talks to.
 ///
-/// One root, or two while the root is being replaced. All times come from the caller.
+/// One root, or two while the root is being replaced. All times come from the caller. A root's own dates do not count:
+/// nodes that stopped trusting it could never be told of its successor.
 package struct TrustBundle: Sendable, Hashable {
     package static let rootsMax = 4
 
@@ -47,7 +48,7 @@ package struct TrustBundle: Sendable, Hashable {
                 .unauthenticated, "the peer presented no certificate: only nodes of this cluster may call")
         }
         do throws(X509Distrust) {
-            try X509Verification.verify(chain, roots: roots, at: now.seconds)
+            try X509Verification.verify(chain, roots: roots, at: now.seconds, checksRootDates: false)
         } catch {
             throw explain(error, leaf: leaf, now: now)
         }

@@ -18,8 +18,9 @@ package enum X509Verification {
     package static let chainMax = 6
 
     /// Checks that `chain`, leaf first, leads to one of `roots` at `time` (seconds since 1970).
+    /// - Parameter checksRootDates: false trusts a root by its name and key alone, as section 6.1.1 allows.
     package static func verify(
-        _ chain: [X509Certificate], roots: [X509Certificate], at time: Int64
+        _ chain: [X509Certificate], roots: [X509Certificate], at time: Int64, checksRootDates: Bool = true
     ) throws(X509Distrust) {
         guard let leaf = chain.first else {
             throw X509Distrust(reason: .other("no certificate was presented"))
@@ -58,6 +59,15 @@ package enum X509Verification {
         }
         unsafe require(X509_STORE_CTX_init(context, store, handles[0].pointer, others), "X509_STORE_CTX_init")
         unsafe X509_VERIFY_PARAM_set_time(X509_STORE_CTX_get0_param(context), Int(time))
+        if !checksRootDates {
+            unsafe X509_STORE_CTX_set_verify_cb(context) { verdict, context in
+                guard verdict != 1 else { return 1 }
+                let (code, depth) = unsafe (X509_STORE_CTX_get_error(context), X509_STORE_CTX_get_error_depth(context))
+                // Trusted certificates follow the untrusted ones in the path.
+                let isRoot: Bool = unsafe depth > 0 && depth >= X509_STORE_CTX_get_num_untrusted(context)
+                return isRoot && (code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID) ? 1 : 0
+            }
+        }
         let isValid = withExtendedLifetime((handles, trusted)) { unsafe X509_verify_cert(context) == 1 }
         guard !isValid else { return }
         let code = unsafe X509_STORE_CTX_get_error(context)

@@ -56,3 +56,14 @@ back() { ready && [ "$(ctl node ls --format '{{.ManagerStatus}}' | grep -cE 'Lea
 eventually 60 "the nodes to trust each other again" back
 rescaled() { docker service scale -d web=4; }
 eventually 20 "a write" rescaled
+
+# The root has expired too. The swarm goes on, and the root can be replaced.
+eventually 20 "four tasks" runs web 4
+before=$(docker service ps -q -f desired-state=running web | sort) expired=$(docker swarm ca)
+counts=$(for i in 1 2 3 4; do renewals $i; done)
+shift_clocks $((21 * 365 * 86400))
+eventually 60 "every node to renew its certificate under the expired root" renewed
+eventually 60 "the nodes to trust each other under the expired root" back
+eventually 60 "a rotation" ctl swarm ca --rotate -q
+[ "$(docker swarm ca)" != "$expired" ] || fail "the expired root is still in use"
+is "the tasks" "$before" "$(docker service ps -q -f desired-state=running web | sort)"

@@ -40,6 +40,43 @@ import Testing
         }
     }
 
+    @Test func `a swarm whose root has expired comes back, and rotates it`() async throws {
+        try await MemoryCluster.with(managers: 3, workers: 1) { cluster in
+            let expired = try #require(cluster.hosts[0].identity?.trust.roots.first)
+            for host in cluster.hosts { await host.stop() }
+            cluster.clock.skip(CertificateAuthority.rootValidity + day)
+            for host in cluster.hosts { try await host.start() }
+            try await cluster.eventually("all have a session") {
+                cluster.hosts.allSatisfy { $0.node.driver.sessionID != nil }
+            }
+            try await cluster.updateSwarm { $0.caConfig?.forceRotate = 1 }
+            try await cluster.eventually("only the new root is trusted") {
+                cluster.hosts.allSatisfy { $0.identity?.trust.roots.contains(expired) == false }
+            }
+        }
+    }
+
+    @Test(arguments: [1, 3])
+    func `a worker with an expired certificate finds a manager that was promoted or is new`(index: Int) async throws {
+        try await MemoryCluster.with(managers: 1, workers: 2, spare: 1) { cluster in
+            let (retired, absent, successor) = (cluster.hosts[0], cluster.hosts[2], cluster.hosts[index])
+            await absent.stop()
+            try await cluster.join(cluster.hosts[3], token: #require(try await cluster.object.joinTokens).worker)
+            try await cluster.setRole(of: successor, to: "manager")
+            try await cluster.eventually("there are two managers") { retired.node.driver.machine?.voters.count == 2 }
+            try await cluster.setRole(of: retired, to: "worker")
+            try await cluster.eventually("the successor is the only manager") {
+                successor.node.driver.machine.map { $0.isLeader && $0.voters.count == 1 } == true
+                    && cluster.hosts[4 - index].node.driver.knownPeers.filter(\.isManager).map(\.nodeID)
+                        == [successor.state.nodeID]
+            }
+            await retired.stop()
+            cluster.clock.skip(day * 120)
+            try await absent.start()
+            try await cluster.eventually("the worker has a session") { absent.node.driver.sessionID != nil }
+        }
+    }
+
     @Test func `promotion and demotion change the certificate's role`() async throws {
         try await MemoryCluster.with(managers: 1, workers: 1) { cluster in
             let host = cluster.hosts[1]

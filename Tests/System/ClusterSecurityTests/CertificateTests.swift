@@ -136,9 +136,7 @@ import Testing
                     "cannot be certified") == true)
         }
         let late = start + CertificateAuthority.rootValidity
-        #expect(
-            message { _ = try authority.issue(request, to: worker(), at: late) }?.contains(
-                "docker swarm ca --rotate") == true)
+        #expect(try authority.issue(request, to: worker(), at: late)[0].validUntil == late + days(90))
         // Near its own end the root gives no more than it has.
         let last = try authority.issue(request, to: worker(), at: late + days(-2))[0]
         #expect(last.notAfter == authority.root.notAfter)

@@ -69,6 +69,22 @@ import Testing
                 .contains("Cannot update to a cert with an identical key") == true)
     }
 
+    @Test func `a longer certificate for the present key and name renews the root`() throws {
+        let key = try #require(PEMBlock.parse(present.keyPEM).first.map { try P256PrivateKey(pkcs8: $0.bytes) })
+        func root(lasting count: Int) throws -> X509Certificate {
+            try X509Template(
+                subject: present.root.subject, publicKey: key.publicKey, serial: X509Template.randomSerial(),
+                notBefore: start.seconds, notAfter: start.seconds + Int64(count) * 86_400,
+                usage: .authority(pathLength: nil)
+            ).signed(by: key)
+        }
+        guard case .begin(let renewed) = try judge(root(lasting: 9000).pem, present.keyPEM) else {
+            return #expect(Bool(false))
+        }
+        #expect(try trust(renewed).principal(of: identity(of: present, worker()).chain, at: start) == worker())
+        #expect(message { _ = try judge(root(lasting: 900).pem, present.keyPEM) }?.contains("expire after") == true)
+    }
+
     @Test func `a first root needs its key, and a weak key is refused`() throws {
         #expect(message { _ = try RootWish(certificate: present.root.pem).firstAuthority(at: start) }?
             .contains("must be given together") == true)

@@ -46,7 +46,7 @@ import Testing
         #expect(try trust(first).principal(of: chain, at: start) == worker())
     }
 
-    @Test func `a rotation needs a new key, and the cross-signed root ends with the root that signed it`()
+    @Test func `a rotation needs a new key, and the cross-signed root lasts as long as the new root`()
         throws
     {
         let old = try CertificateAuthority.create(at: start)
@@ -55,11 +55,23 @@ import Testing
         )
         let later = start + days(19 * 365)
         let next = try old.crossSigning(CertificateAuthority.create(at: later), at: later)
-        #expect(next.crossSigned?.notAfter == old.root.notAfter)
-        let tooLate = start + days(21 * 365)
-        #expect(
-            message { _ = try old.crossSigning(CertificateAuthority.create(at: tooLate), at: tooLate) }?
-                .contains("cannot cross-sign a new one") == true)
+        #expect(next.crossSigned?.notAfter == next.root.notAfter)
+    }
+
+    @Test(arguments: [-365, 21 * 365])
+    func `a root outside its dates still certifies nodes and its successor, whose dates count`(day: Int) throws {
+        let (old, now) = (try CertificateAuthority.create(at: start), start + .seconds(day * 86_400))
+        let next = try old.crossSigning(.create(at: now), at: now)
+        for authority in [old, next] {
+            let chain = try authority.issue(X509Request.forNode(key: .generate()), to: worker(), at: now)
+            #expect(try trust(old).principal(of: chain, at: now) == worker())
+            #expect(throws: SwarmError.self) { try trust(old).principal(of: chain, at: now + days(91)) }
+            #expect(throws: SwarmError.self) { try trust(old).principal(of: chain, at: now + days(-2)) }
+            let stranger = try trust(.create(at: now))
+            #expect(throws: SwarmError.self) { try stranger.principal(of: chain + [old.root], at: now) }
+            // Other users of the verifier, such as the API's client certificates, check the root's dates.
+            #expect((try? X509Verification.verify(chain, roots: [old.root], at: now.seconds)) == nil)
+        }
     }
 
     @Test func `a trust bundle holds roots only and comes back from its PEM`() throws {

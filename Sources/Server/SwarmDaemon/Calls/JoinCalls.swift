@@ -16,6 +16,7 @@ enum JoinCalls {
             try await enrolment.enrol(request, from: caller.address)
         }
         calls.on(ClusterCall.reenrol) { request, _ throws(SwarmError) in try await enrolment.reenrol(request) }
+        calls.on(ClusterCall.managers) { request, _ throws(SwarmError) in try await enrolment.managers(request) }
         calls.on(ClusterCall.renew) { asked, caller throws(SwarmError) in
             let request = try X509Request.received(ClusterCall.bytes(ofBase64: asked.request))
             return try await issuer.issue(request, to: caller.node.id, by: caller.cluster, role: caller.node.spec.role)

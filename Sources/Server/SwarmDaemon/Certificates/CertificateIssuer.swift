@@ -97,7 +97,7 @@ extension Cluster {
     func externalAuthorities(of root: X509Certificate) -> [ExternalCA] {
         (spec.caConfig?.externalCAs ?? []).filter { authority in
             let named = authority.caCert.flatMap { $0.isEmpty ? nil : $0 } ?? rootCertificates ?? ""
-            return (try? CertificateText.parse(named))?.first == root
+            return (try? CertificateText.parse(named))?.first?.publicKey == root.publicKey
         }
     }
 }

@@ -142,28 +142,7 @@ final class Certificates {
         case .askManager:
             let request = RenewalRequest(request: Base64.string(try X509Request.forNode(key: key).der))
             return try await ManagerClient(driver: driver).call(ClusterCall.renew, request)
-        case .reenrol:
-            var failure = ManagerClient.noManager
-            for address in ManagerClient(driver: driver).routes().flatMap(\.addresses) {
-                do throws(SwarmError) { return try await reenrol(identity, key, at: address) } catch { failure = error }
-            }
-            throw failure
+        case .reenrol: return try await ReenrolmentClient(context, driver, identity, newKey: key).run()
         }
-    }
-
-    /// Proves to a manager that this node holds the key of its expired certificate.
-    private func reenrol(
-        _ identity: NodeIdentity, _ key: P256PrivateKey, at address: String
-    ) async throws(SwarmError) -> RenewalGrant {
-        let (peers, trust) = (context.ports.peers, identity.trust.managerCheck(context.clock))
-        let challenge = try await ClusterCall.challenge.send(
-            (), to: address, over: peers, timeout: SwarmSession.callTimeout, trust: trust)
-        let proof = try Reenrolment(of: identity, newKey: key, challenge: challenge)
-        let request = ReenrolmentRequest(
-            challenge: Base64.string(challenge), chain: proof.chain.map { Base64.string($0) },
-            request: Base64.string(proof.request), proof: Base64.string(proof.proof))
-        // A longer timeout: the manager has answered, and may have to wait for an external CA.
-        return try await ClusterCall.reenrol.send(
-            request, to: address, over: peers, timeout: ClusterLifecycle.joinTimeout, trust: trust)
     }
 }

@@ -95,7 +95,7 @@ final class Enrolment {
         return challenge
     }
 
-    func reenrol(_ asked: ReenrolmentRequest) async throws(SwarmError) -> RenewalGrant {
+    private func verify(_ asked: ReenrolmentRequest) throws(SwarmError) -> (node: NodePrincipal, request: X509Request) {
         let challenge = try ClusterCall.bytes(ofBase64: asked.challenge)
         guard let made = challenges.removeValue(forKey: challenge), context.clock.now() - made < Self.challengeLifetime,
             let trust = driver.session?.identity.trust
@@ -107,7 +107,17 @@ final class Enrolment {
             chain: try asked.chain.map(ClusterCall.bytes(ofBase64:)),
             request: try ClusterCall.bytes(ofBase64: asked.request),
             proof: try ClusterCall.bytes(ofBase64: asked.proof))
-        let (principal, request) = try proof.verify(challenge: challenge, trust: trust, at: context.clock.timestamp())
+        return try proof.verify(challenge: challenge, trust: trust, at: context.clock.timestamp())
+    }
+
+    /// For a node whose managers were all replaced while it was off. Workers answer this too.
+    func managers(_ asked: ReenrolmentRequest) throws(SwarmError) -> [String] {
+        _ = try verify(asked)
+        return ManagerClient(driver: driver).routes().flatMap(\.addresses)
+    }
+
+    func reenrol(_ asked: ReenrolmentRequest) async throws(SwarmError) -> RenewalGrant {
+        let (principal, request) = try verify(asked)
         let store = try await driver.read()
         guard let cluster = store.cluster, let node = store.nodes[principal.nodeID] else {
             throw SwarmError(
