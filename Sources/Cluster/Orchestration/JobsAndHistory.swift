@@ -87,7 +87,7 @@ extension Workspace {
         }
         // Nobody will ever report of a node that was removed.
         for node in store.lostNodes {
-            for task in store.tasks(onNode: node) where !task.isStopped && !task.mayHoldLease {
+            for task in store.tasks(onNode: node) where task.isAttachment || !task.isStopped && !task.mayHoldLease {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 orphan(task, "node was removed")
             }
@@ -128,7 +128,7 @@ extension Workspace {
         }
     }
 
-    /// Removes the oldest tasks of each slot beyond the history limit.
+    /// Removes the oldest tasks of each slot beyond the history limit, and the ended tasks of slots that are gone.
     mutating func cutHistory(of service: Service) {
         var limit = store.cluster?.taskHistoryLimit ?? 5
         guard limit >= 0 else { return }
@@ -137,14 +137,8 @@ extension Workspace {
         if attempts > 0 { limit = Int64(clamping: min(attempts, Reconciler.restartsRememberedMax)) + 1 }
         // An update counts its attempts, and finds the version that it replaces, in the slot's history.
         if service.updateStatus?.isInProgress == true { limit = max(limit, Int64(UpdatedSlot.maximumAttempts) + 2) }
-        for (_, slot) in slots(of: service) where Int64(slot.tasks.count) > limit {
-            // Where nothing more is to run, the last task is what says so; of a job it is still current.
-            let last = slot.current.isEmpty && !service.spec.isJob ? slot.newest?.id : nil
-            // The predecessor of a waiting task records which addresses are reserved for that task.
-            let isWaiting = slot.current.contains { $0.status.state == .new }
-            let kept = isWaiting ? slot.tasks.last(where: \.wasAllocated)?.id : last
-            let old = slot.tasks.filter { $0.isStopped && $0.desiredState >= .shutdown && $0.id != kept }
-            for task in old.prefix(slot.tasks.count - Int(limit)) {
+        for (_, slot) in slots(of: service) {
+            for task in surplus(in: slot, of: service, limit: Int(limit)) {
                 if let expiry = Redirection.expiry(of: task, at: now) {
                     revisit(at: expiry)
                     continue
@@ -152,6 +146,27 @@ extension Workspace {
                 guard draft.accepts(.task, task.id) else { return revisit(at: now) }
                 draft.remove(.task, task.id)
             }
+        }
+    }
+
+    private func surplus(in slot: Slot, of service: Service, limit: Int) -> [SwarmTask] {
+        if isGone(slot, of: service) { return slot.tasks.filter(\.isStopped) }
+        guard slot.tasks.count > limit else { return [] }
+        // Where nothing more is to run, the last task is what says so; of a job it is still current.
+        let last = slot.current.isEmpty && !service.spec.isJob ? slot.newest?.id : nil
+        // The predecessor of a waiting task records which addresses are reserved for that task.
+        let isWaiting = slot.current.contains { $0.status.state == .new }
+        let kept = isWaiting ? slot.tasks.last(where: \.wasAllocated)?.id : last
+        let old = slot.tasks.filter { $0.isStopped && $0.desiredState >= .shutdown && $0.id != kept }
+        return Array(old.prefix(slot.tasks.count - limit))
+    }
+
+    /// No new task will push out such a slot's history. A scale-down and a partner's end remove their slots themselves.
+    private func isGone(_ slot: Slot, of service: Service) -> Bool {
+        switch slot.key {
+        case .node(let id): !store.nodes.contains(id)
+        case .number(let number): service.spec.isJob && number >= service.spec.totalCompletions && slot.current.isEmpty
+        case .partner: false
         }
     }
 }
