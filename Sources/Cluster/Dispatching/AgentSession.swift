@@ -55,6 +55,8 @@ package struct AgentSession: Sendable {
     package var removed: Set<ObjectID> = []
     /// Nodes that managers have let in, those that were removed since among them; nil until a leader tells.
     package private(set) var admitted: Set<ObjectID>?
+    /// A step only adds removed nodes. Beyond this many, the whole list is fetched, which lacks the expired ones.
+    private var removedMax = 0
     /// Managers that gossip knows; asked when no leader is known.
     package var candidates: [ObjectID] = []
     /// The fingerprints are only good within one epoch.
@@ -314,6 +316,7 @@ package struct AgentSession: Sendable {
             admitted?.formUnion(update.admitted)
         } else {
             removed = Set(update.removed)
+            removedMax = 2 * removed.count + 128
             admitted = update.admitted.isEmpty ? nil : Set(update.admitted)
         }
         var changed = incoming ?? (assignmentEpoch == epoch ? assignment : nil) ?? Assignment(nodeID: nodeID)
@@ -327,7 +330,9 @@ package struct AgentSession: Sendable {
         (assignment, assignmentEpoch, incoming) = (changed, epoch, nil)
         updatesSinceBeat += 1
         if updatesSinceBeat >= configuration.updateWindow / 2 { nextBeatAt = now }
-        return [.assign(changed)] + report(at: now)
+        let isListStale = !update.removed.isEmpty && removed.count > removedMax
+        let request: [Effect] = isListStale ? [.send(.resynchronize(update.session), to: source)] : []
+        return [.assign(changed)] + report(at: now) + request
     }
 
     private mutating func begin(_ update: AssignmentUpdate, from source: ObjectID, at now: Instant) {

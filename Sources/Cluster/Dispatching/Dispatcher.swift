@@ -130,9 +130,10 @@ package struct Dispatcher: Sendable {
         if hasSameNodes, nodes != nil { return messages }
         for node in sessions.keys.filter({ !store.nodes.contains($0) }).sorted() {
             endSession(of: node)
-            lastHeard[node] = nil
             messages.append(Outgoing(node: node, message: .nodeUnknown(claim)))
         }
+        lastHeard = lastHeard.filter { store.nodes.contains($0.key) }
+        refusedStatuses = refusedStatuses.filter { store.nodes.contains($0.key) }
         return messages
     }
 

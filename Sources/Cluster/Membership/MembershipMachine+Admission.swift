@@ -21,6 +21,12 @@ extension MembershipMachine {
         return effects
     }
 
+    /// These were removed from the cluster. Once forgotten, they are not learned again from a peer that remembers them.
+    package mutating func expel(_ names: Set<NodeID>) {
+        expelled = names
+        strangers = strangers.filter { !names.contains($0.key) }
+    }
+
     func isAdmitted(_ id: NodeID) -> Bool { admitted?.contains(id) ?? true }
 
     /// Remembers some, to let them in once they may be, and for the managers' log.

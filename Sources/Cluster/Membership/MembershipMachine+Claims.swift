@@ -267,6 +267,7 @@ extension MembershipMachine {
 
     /// Takes a new member in, unless no manager has let it in or the table is full.
     mutating func admit(_ member: Member, at now: Instant) -> Bool {
+        guard !expelled.contains(member.id) else { return false }
         guard isAdmitted(member.id) else {
             refuse(member)
             return false

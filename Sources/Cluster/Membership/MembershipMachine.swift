@@ -38,6 +38,7 @@ package struct MembershipMachine: Sendable {
     var queue = PiggybackQueue()
     var records: [NodeID: Record] = [:]
     var admitted: Set<NodeID>?
+    var expelled: Set<NodeID> = []
     /// Of whom somebody has told, and whom no manager has let in: they are neither called nor passed on.
     package internal(set) var strangers: [NodeID: Member] = [:]
     // All three sorted, so that no dictionary order decides anything.

@@ -61,6 +61,21 @@ extension NodeMachine {
         return effects
     }
 
+    /// Drops what is kept about nodes that are no longer in the swarm, once gossip has forgotten them too.
+    mutating func forgetFormerNodes(at now: Instant, _ time: Timestamp) -> [NodeEffect] {
+        guard let admitted = session.admitted else { return [] }
+        let members: Set<ObjectID> = admitted.subtracting(session.removed).union(store.nodes.ids + store.lostNodes)
+            .union((gossip?.members ?? []).map(\.id) + [nodeID])
+        let voters = raft.membership.members
+        nodeIDs = nodeIDs.filter { members.contains($0.value) || voters.contains($0.key) }
+        unheard = unheard.filter { [removed = session.removed] in removed.contains($0.key) }
+        leftNodes.formIntersection(members)
+        manager?.forgetNodes { !members.contains($0) }
+        guard !deadNodes.isSubset(of: members) else { return [] }
+        deadNodes.formIntersection(members)
+        return tellAgent(at: now, time)
+    }
+
     /// To a manager from before the cluster was made anew: the new one need not know it, and gossip is no help then.
     mutating func announceLeader(to node: ObjectID) -> [NodeEffect] {
         (manager?.dispatcher.announce(to: node)).map { post([$0]) } ?? []

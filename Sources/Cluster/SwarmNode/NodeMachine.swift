@@ -455,9 +455,11 @@ package struct NodeMachine: Sendable {
         }
         if session.leader != before { expectNoMoreAnswers(at: now) }
         if (session.removed, session.admitted, session.managers) != (removed, admitted, managers) { peerRevision += 1 }
+        if session.removed != removed { gossip?.expel(session.removed) }
         if session.admitted != admitted { effects += limitMembers(at: now, time: time) }
         if session.removed != removed || session.admitted != admitted {
             effects += absorb(agent.receive(.peers(dataPathAddresses), at: time), at: now, time)
+            effects += forgetFormerNodes(at: now, time)
         }
         if before != nil, session.leader != before, mutations.contains(.restartsTasksOnLeaderChange) {
             effects += absorb(agent.receive(.assigned(Assignment(nodeID: nodeID)), at: time), at: now, time)

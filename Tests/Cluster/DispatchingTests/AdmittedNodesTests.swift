@@ -48,6 +48,23 @@ import Testing
         #expect(agent.admitted == ["w1", "w2", "w3", "w4"])
     }
 
+    @Test mutating func `an agent with one long session forgets the nodes whose certificates have expired`() throws {
+        converse(agent.receive(.leaderKnown(Self.claim), at: .zero))
+        for day in 1...500 {
+            for message in admit("spot\(day)") { converse(agent.receive(.received(message, from: "m1"), at: .zero)) }
+            var cluster = try #require(store.cluster)
+            cluster.expel("spot\(day)", at: Timestamp(nanoseconds: 0) + .seconds(day * 24 * 3600))
+            apply([.remove(.node, "spot\(day)"), .update(.cluster(cluster))])
+            for sent in dispatcher.storeChanged(store, managers: ["m1"], at: .zero) where sent.node == "w1" {
+                converse(agent.receive(.received(sent.message, from: "m1"), at: .zero))
+            }
+            let session = try #require(agent.session)
+            converse([.send(.beat(session, version: agent.version), to: "m1")])
+            #expect(agent.removed.isSuperset(of: (cluster.removedNodes ?? [:]).keys))
+        }
+        #expect(agent.removed.count < 320 && agent.admitted?.count ?? .max < 320)
+    }
+
     @Test mutating func `a new node hears who leads, though another went that never had a session`() {
         apply([.remove(.node, "w2")])
         _ = dispatcher.storeChanged(store, managers: ["m1"], at: .zero)

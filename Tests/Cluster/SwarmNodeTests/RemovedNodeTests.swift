@@ -46,6 +46,28 @@ import Testing
         #expect(node.machine.agent.peers.isEmpty)
     }
 
+    @Test func `gossip does not take in a removed node that a peer still remembers`() throws {
+        var node = try pair()
+        try node.demand(.joinSwarm(NodeJoin(nodeID: "n3", role: "worker", address: "198.18.0.13")))
+        try node.demand(.removeNode(id: "n3", force: true))
+        invent(["n3"], at: contact(3), with: &node)
+        #expect(node.machine.gossip?.member("n3") == nil)
+        #expect(node.machine.gossip?.strangers.isEmpty == true)
+    }
+
+    @Test func `nothing is kept about a removed node that gossip has forgotten`() throws {
+        var node = try pair()
+        for id in ["n3", "n4"] {
+            try node.demand(.joinSwarm(NodeJoin(nodeID: id, role: "worker", address: "198.18.0.13")))
+            node.send(.peer(.toManager(.open(attempt: 1, held: [:])), from: id))
+            _ = node.machine.lost(id, hasLeft: true, at: .zero, .zero)
+            node.machine.nodeIDs[NodeMachine.memberID(of: id)] = id
+        }
+        try node.demand(.removeNode(id: "n3", force: true))
+        #expect(node.machine.deadNodes == ["n4"] && node.machine.leftNodes == ["n4"])
+        #expect(Set(node.machine.nodeIDs.values) == ["n1", "n2", "n4"])
+    }
+
     /// One datagram in which n2 tells of members that nobody else knows.
     private func invent(_ names: [String], at contact: Contact, with node: inout NodeHarness) {
         let claims = names.map { Claim(subject: $0, incarnation: 1, content: .alive(contact)) }

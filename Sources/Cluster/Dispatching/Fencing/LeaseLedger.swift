@@ -32,6 +32,9 @@ package struct LeaseLedger: Sendable {
 
     package mutating func beginRound(ticket: UInt64) { (self.ticket, confirming, waiting) = (ticket, waiting, [:]) }
 
+    /// Only for a node that has no task any more.
+    package mutating func forget(_ node: ObjectID) { grantedAt[node] = nil }
+
     /// The nodes ask again by themselves.
     package mutating func abandonRound() { (ticket, confirming) = (nil, [:]) }
 

@@ -109,6 +109,15 @@ struct ManagerMachine: Sendable {
         mustCheckVoters = true
     }
 
+    /// Drops what is kept about nodes that are gone for good.
+    mutating func forgetNodes(where isGone: (ObjectID) -> Bool) {
+        for node in Set(heardDirectly.keys).union(relays.keys).union(levels.outdated) where isGone(node) {
+            (heardDirectly[node], relays[node]) = (nil, nil)
+            levels.forget(node)
+            leases.forget(node)
+        }
+    }
+
     /// What agents have reported, as one write; receipts for what was in the log already come back beside it.
     mutating func nextStatuses(time: Timestamp) -> (Pipeline.Write?, [Dispatcher.Receipt]) {
         guard !statuses.isEmpty || !receipts.isEmpty else { return (nil, []) }

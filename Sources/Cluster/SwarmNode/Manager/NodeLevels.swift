@@ -21,6 +21,11 @@ struct NodeLevels: Sendable {
         return true
     }
 
+    mutating func forget(_ node: ObjectID) {
+        reported[node] = nil
+        outdated.remove(node)
+    }
+
     /// The reported level, or else the stored one.
     func level(of node: ObjectID, in store: ObjectStore) -> FeatureLevel {
         reported[node] ?? store.nodes[node]?.description.featureLevel ?? .base
