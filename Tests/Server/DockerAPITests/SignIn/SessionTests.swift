@@ -57,6 +57,16 @@ struct SessionTests {
         #expect(SessionTable(api.node.snapshot(), at: api.node.now() + .seconds(5)).ended.isEmpty)
     }
 
+    @Test func `only the oldest of very many expired tokens are deleted`() throws {
+        for index in 0..<SessionTable.expiredTokensMax + 2 {
+            let token = AccessToken(TokenSecret(), role: .viewer, expiresAt: api.node.now() + .seconds(index + 1))
+            _ = try api.node.submit(.resource(.create(try CustomResourceSpec(name: "t\(index)", token))), as: .daemon)
+        }
+        let store: ObjectStore = api.node.snapshot()
+        let ended: [ObjectID] = SessionTable(store, at: api.node.now() + .seconds(10_000)).ended
+        #expect(ended.map { store.resources[$0]?.spec.name } == ["t0", "t1"])
+    }
+
     @Test func `a subject with too many sessions loses its oldest`() async throws {
         let oldest = try await api.session()
         try addSessions(SessionTable.perSubjectMax - 1, seconds: 60) { _ in "alice" }

@@ -6,15 +6,21 @@ package import SwarmModel
 /// The tokens that came from a sign-in, and the limits on them.
 package struct SessionTable {
     static let (perSubjectMax, perProviderMax, totalMax) = (50, 1000, 4000)
+    /// Other tokens stay listed after their expiry. A count bounds them, because an age would trust the leader's clock.
+    static let expiredTokensMax = 1000
 
     /// Those that have expired or whose provider was removed. They count towards no limit.
+    /// Also the other tokens that expired first, beyond ``expiredTokensMax``.
     package private(set) var ended: [ObjectID] = []
     /// The oldest first.
     private var live: [(id: ObjectID, owner: AccessToken.Session)] = []
 
     package init(_ store: ObjectStore, at now: Timestamp) {
+        var expired: [(at: Timestamp, id: ObjectID)] = []
         for resource in store.resources(ofKind: AccessToken.kind).sorted(by: { $0.version.index < $1.version.index }) {
-            guard let token = try? resource.spec.payload(as: AccessToken.self), let owner = token.session else {
+            guard let token = try? resource.spec.payload(as: AccessToken.self) else { continue }
+            guard let owner = token.session else {
+                if let end = token.expiresAt, end <= now { expired.append((end, resource.id)) }
                 continue
             }
             if token.expiresAt ?? now <= now || token.hasLostProvider(in: store) {
@@ -23,6 +29,7 @@ package struct SessionTable {
                 live.append((resource.id, owner))
             }
         }
+        ended += expired.sorted(by: <).dropLast(Self.expiredTokensMax).map(\.id)
     }
 
     /// The owner's oldest sessions, which must end to make room for a new one.
