@@ -1,6 +1,5 @@
 import CBuildInfo
 import CCrashReport
-import CLinux
 import ContainerdRuntime
 import Foundation  // all of it: see `selfContained` in Package.swift
 import Glibc
@@ -22,7 +21,6 @@ if arguments == ["--version"] {
     print(version.line)
     exit(0)
 }
-unsafe clinux_widen_heap_caches(CommandLine.unsafeArgv)
 // Containers read files that the daemon writes, so their modes must not depend on how it was started.
 umask(0o022)
 do {

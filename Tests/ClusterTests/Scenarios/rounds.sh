@@ -1,7 +1,7 @@
 # Rounds of create, scale and remove leave nothing behind. With ROUNDS=200 or more, memory must not grow either.
 source "$(dirname "$0")/common.sh"
 rounds=${ROUNDS:-12}
-# Without malloc's per-thread caches, which keep filling for hundreds of rounds and would look like a leak.
+# Without malloc's per-thread caches, which fill during the first rounds and would look like a leak.
 DAEMON_WRAP="env GLIBC_TUNABLES=glibc.malloc.tcache_count=0" cluster up 1 >/dev/null
 node=$CLUSTER_DIR/n1; pid=$(cat "$node/swarmd.pid"); holder=$(cat "$node/holder.pid")
 in_node() { nsenter -t "$holder" -m -n -- "$@"; }

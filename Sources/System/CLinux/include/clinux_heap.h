@@ -4,10 +4,6 @@
 /// One arena for all threads (glibc's default is eight for each core, each keeping what it once held). All but
 /// the first grow by one mprotect(2) a page: three such calls for every four objects that a cluster stored.
 void clinux_limit_heap(void);
-/// Starts the program anew, once, with room for 256 freed blocks of each size in each thread instead of seven. Here most
-/// are freed by another thread than the one that took them, many at a time, and what finds no room costs a lock and a
-/// search: a twentieth of a write. The C library reads the number only as a program starts.
-void clinux_widen_heap_caches(char *const *arguments);
 /// Gives free memory back to the kernel.
 void clinux_trim_heap(void);
 #endif
