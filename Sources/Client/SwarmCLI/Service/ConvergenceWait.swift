@@ -32,7 +32,7 @@ enum ConvergenceWait {
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(service: serviceID)
-        var verdicts = VerdictWait()
+        var verdicts = VerdictWait(hasTimeout: false)
         var paths: PathWatch = PathWatch(.service, serviceID)
         let subjects: [WaitSubject] = [.service(serviceID)]
         Interrupt.watch()
@@ -49,7 +49,10 @@ enum ConvergenceWait {
                 seen, at: Instant(nanoseconds: WallClock.monotonicNanoseconds))
             let verdict = outcome == .converged ? try await verdict(of: service, invocation) : nil
             if let verdict {
-                if verdicts.isPending([(verdict, service.spec)], at: StackClock.now) { outcome = .waiting }
+                if verdicts.isPending([(verdict, service.spec)], at: StackClock.now) {
+                    outcome = .waiting
+                    for notice in verdicts.notices([(verdict, service.spec)]) { console.complain(notice) }
+                }
                 if outcome == .waiting || verdict.concernsClients && ![.healthy, .running].contains(verdict.state) {
                     let detail: String = outcome == .waiting ? verdict.message.map { ": " + $0 } ?? "" : ""
                     lines.removeAll { $0.key == "verify" }

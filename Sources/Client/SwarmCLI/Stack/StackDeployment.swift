@@ -169,7 +169,7 @@ struct StackDeployment {
     private mutating func rollOut() async throws {
         var rollout: StackRollout = order.rollout
         var stableUntil: Instant?
-        var verdictWait = VerdictWait()
+        var verdictWait = VerdictWait(hasTimeout: true)
         var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
         var watch: WaitWatch = WaitWatch(client)
         var pulls: PullWatch = PullWatch(stack: stack)
@@ -205,7 +205,8 @@ struct StackDeployment {
                     verdicts = keyed(services).compactMapValues(\.verdict)
                     let judged = intent.specs.services.compactMap { own in verdicts[own.key].map { ($0, own.spec) } }
                     // The tasks run, so at the timeout the verdicts decide.
-                    if !verdictWait.isPending(judged, at: now) || now > deadline ?? now { break }
+                    if !verdictWait.isPending(judged, at: now) || deadline.map({ now >= $0 }) == true { break }
+                    for notice in verdictWait.notices(judged) { invocation.console.complain(notice) }
                 }
             }
             if Interrupt.happened {
@@ -214,7 +215,7 @@ struct StackDeployment {
                 }
                 invocation.console.print("Operation continuing in background.")
                 invocation.console.print("Use `swarmctl stack ps \(stack)` to check progress.")
-                isInterrupted = true
+                (isInterrupted, verdicts) = (true, [:])
                 break
             }
             // Only a limit that the user has set ends the wait for a long move.

@@ -4,21 +4,39 @@ import SwarmModel
 
 /// The last step of a wait for services whose tasks run: whether clients can reach them.
 struct VerdictWait: Sendable {
-    /// Long enough for an image that first listens on loopback to set up its data, as some databases do.
+    /// For a verdict that would not fail the command.
     private static let limit: Duration = .seconds(60)
 
+    /// The command ends the wait itself. Otherwise each service's `update.deadline` does.
+    private let hasTimeout: Bool
     private var start: Instant?
+    private var announced: Set<String> = []
 
-    /// Whether a node has yet to say what its tasks listen on, or the deployment would fail now.
+    init(hasTimeout: Bool) { self.hasTimeout = hasTimeout }
+
+    /// Whether a node has yet to say what its tasks listen on, or the deployment would fail now and has time left.
+    ///
+    /// Some databases listen on loopback for as long as they load their first data.
     mutating func isPending(_ services: [(verdict: ServiceVerdict, spec: ServiceSpec)], at now: Instant) -> Bool {
         let since: Instant = start ?? now
         start = since
-        return now - since < Self.limit
-            && services.contains { verdict, spec in
-                [.starting, .unknown].contains(verdict.state) || verdict.failsDeployment(of: spec)
-                    || verdict.reason == .restarting && verdict.missingPorts != nil
-                        && now - since < Listeners.gracePeriod
+        return services.contains { verdict, spec in
+            if verdict.failsDeployment(of: spec) {
+                return hasTimeout || spec.options.updateDeadline.map { now - since < $0 } != false
             }
+            if [.starting, .unknown].contains(verdict.state) { return now - since < Self.limit }
+            return verdict.reason == .restarting && verdict.missingPorts != nil && now - since < Listeners.gracePeriod
+        }
+    }
+
+    /// Names the cause and the remedy once for each service, so that nobody has to sit out the wait for a mistake.
+    mutating func notices(_ services: [(verdict: ServiceVerdict, spec: ServiceSpec)]) -> [String] {
+        services.compactMap { verdict, spec in
+            guard verdict.failsDeployment(of: spec), announced.insert(spec.name).inserted else { return nil }
+            return verdict.sentence(about: "service \(spec.name)").map {
+                "Warning: \($0) Still waiting, because it may be loading its first data."
+            }
+        }
     }
 }
 

@@ -77,8 +77,6 @@ struct WaitEvidence: Sendable {
             return .blocked
         case Self.volumeReason, "awaits-sidecar", "awaits-storage", "no-partner": return .blocked
         case "node-down": return spec?.isGlobal == true ? nil : .blocked
-        case "loopback-only", "wrong-address":
-            return subject.kind == .service && spec?.options.updateRequireListening == true ? .blocked : nil
         case "not-ready": return .slow
         default: return finding.topic == "restart" && !hasLimitedRestarts ? .failure : nil
         }

@@ -85,7 +85,8 @@ echo "a stack of mistakes (at $SECONDS s)"
   service middleware 'site 80' "$on_edge" "$(route middleware 80 middlewares=login)"
   service typo 'site 80' "$on_edge" "$(route typo 80 tls.optons=x)"
 } | stack >bad.yml
-deploy bad
+# A server on loopback has until the timeout.
+deploy bad --timeout 75s
 for cause in 'loopback.*only at 127.0.0.1' 'port.*not listen on port 80, but on 0.0.0.0:8000' 'ipv6.*without IPv4' \
   'labels.*deploy.labels' 'network.*no network of the edge' 'entry.*no entry point' 'middleware.*login, which does not'; do
   says_soon bad.out "bad_$cause"
