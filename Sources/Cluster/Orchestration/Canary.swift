@@ -80,10 +80,13 @@ extension Workspace {
         }
         let taken: Set<SlotKey> = Set(staying.map { SlotKey($0, isGlobal: service.spec.isGlobal) })
         let stable: [SlotKey: Slot] = staying.count < needed ? slots(of: service) : [:]
+        // A canary runs beside the active task, so it can only be a standby.
+        let ports: RequiredPorts? = stable.isEmpty ? nil : RequiredPorts(of: service, in: store)
+        let standbyPorts: [TaskPort] = Array(Set(stable.values.flatMap { ports?.standbyPorts(of: $0) ?? [] }))
         for key in places.filter({ !taken.contains($0) && isOpen($0) }).prefix(max(0, needed - staying.count)) {
             guard !draft.isFull else { break }
             var task: SwarmTask = createTask(of: service, in: key, desired: .running, isCanary: true)
-            task.requiredPorts = stable[key].flatMap { RequiredPorts.of(task, in: $0) }
+            task.requiredPorts = stable[key].flatMap { RequiredPorts.of(task, in: $0, standbyPorts: standbyPorts) }
             if task.requiredPorts != nil { draft.put(.task(task)) }
             staying.append(task)
         }

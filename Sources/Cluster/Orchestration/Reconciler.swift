@@ -75,6 +75,7 @@ extension Workspace {
 
     mutating func reconcileService(_ stored: Service) {
         reviewMoves(of: stored)
+        releasePorts(of: stored)
         advanceReplacements(of: advanceCanary(store.services[stored.id] ?? stored), allowsHandover: false)
         guard let service = store.services[stored.id]?.forSlots, !draft.isFull else { return revisit(at: now) }
         if service.spec.isSidecar { followPartners(service) } else { evict(service) }

@@ -42,6 +42,10 @@ extension Workspace {
                 _ = enforceDeadline(of: service, movable, config, obstacle: "no task is the primary")
                 return
             }
+            if outdated.isEmpty, let port = lostPort(of: service) {
+                _ = enforceDeadline(of: service, movable, config, obstacle: "no task listens on port \(port)")
+                return
+            }
             return finish(service, movable, notReplaced: outdated)
         }
         let needsRepair = open.contains { !$0.isBeingReplaced && isOut($0) }
@@ -62,7 +66,12 @@ extension Workspace {
             obstacle = waitOfStop(of: task)
             return false
         }
-        let (urgent, others) = (free.filter(isUrgent), free.filter { !isUrgent($0) })
+        let urgent: [Slot] = free.filter(isUrgent)
+        // Standbys go before the active task, so that its ports pass to the new version.
+        let ports: RequiredPorts? = room > 0 || !urgent.isEmpty ? RequiredPorts(of: service, in: store) : nil
+        func holdsPorts(_ slot: Slot) -> Bool { ports?.standbyPorts(of: slot).isEmpty != false }
+        let rest: [Slot] = free.filter { !isUrgent($0) }
+        let others: [Slot] = rest.filter { !holdsPorts($0) } + rest.filter(holdsPorts)
         // The others may wait for a pending slot, and their successors must not take its room.
         let takesTurns = service.spec.options.takesTurns
         func goesFirst(_ slot: Slot) -> Bool { takesTurns || taken < busy.count ? isOut(slot) : isIdle(slot) }
@@ -70,7 +79,7 @@ extension Workspace {
         ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
         let batch = urgent + ordered.prefix(max(0, room - urgent.count))
         let changes = draft.changes
-        obstacle = replace(batch, of: &service, startFirst: service.startsFirst) ?? obstacle
+        obstacle = replace(batch, of: &service, startFirst: service.startsFirst, ports: ports) ?? obstacle
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
     }
@@ -158,8 +167,10 @@ extension Workspace {
 
     /// A running task is not stopped for a replacement that would get no address. The update waits and reports why.
     /// - Returns: what the update waits for, if it does.
-    private mutating func replace(_ slots: [Slot], of service: inout Service, startFirst: Bool) -> String? {
-        guard !slots.isEmpty else { return nil }
+    private mutating func replace(
+        _ slots: [Slot], of service: inout Service, startFirst: Bool, ports: RequiredPorts?
+    ) -> String? {
+        guard !slots.isEmpty, let ports else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
         let usesStandby = usesStandbys
@@ -171,7 +182,7 @@ extension Workspace {
             }
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
-            held = replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby) ?? held
+            held = replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby, ports: ports) ?? held
         }
         if verdict != .available { awaitsOtherService = true }
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
@@ -202,7 +213,9 @@ extension Workspace {
     }
 
     /// Returns what the slot waits for, if its task may not stop yet.
-    private mutating func replace(_ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool) -> String? {
+    private mutating func replace(
+        _ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool, ports: RequiredPorts
+    ) -> String? {
         let isExcluded = isExcluded(slot, by: service)
         var old = isExcluded ? nil : slot.live.first
         if !startFirst, !usesStandby || old?.status.state ?? .new < .starting { old = nil }
@@ -218,7 +231,7 @@ extension Workspace {
         }
         // A rollback must not wait for a port that only the abandoned version has opened.
         guard var new, service.updateStatus?.isRollback != true else { return nil }
-        new.requiredPorts = RequiredPorts.of(new, in: slot)
+        new.requiredPorts = RequiredPorts.of(new, in: slot, standbyPorts: ports.standbyPorts(of: slot))
         if new.requiredPorts != nil { draft.put(.task(new)) }
         return nil
     }

@@ -65,10 +65,9 @@ extension SwarmTask {
         isCanary == true || isReplacing && replacement?.order == .startFirst ? enforcedPorts : []
     }
 
-    /// Whether the task listens on none of the ports on which its predecessor did.
+    /// Whether the task does not listen on one of the ports that its update requires.
     package var lacksRequiredPorts: Bool {
         guard requiredPorts != nil, let listeners = status.listeners else { return false }
-        let ports: [TaskPort] = enforcedPorts
-        return !ports.isEmpty && !ports.contains(where: listeners.isOpen)
+        return !enforcedPorts.allSatisfy(listeners.isOpen)
     }
 }

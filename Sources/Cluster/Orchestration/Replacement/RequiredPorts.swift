@@ -1,26 +1,74 @@
+import Admission
+import Store
 import SwarmModel
 
-/// Keeps an update from trading a task that clients can reach for one that they cannot.
-enum RequiredPorts {
-    /// The ports of `new` that take over from one on which its slot was seen to listen. Nil if there are none.
+/// Keeps an update from trading a task that clients can reach for one that they cannot. See also ``PortRelease``.
+struct RequiredPorts {
+    /// Those of JMX, Delve, JDWP, debugpy, pprof and Node.js. They come and go with a flag, and serve no clients.
+    private static let debuggerPorts: Set<UInt16> = [1099, 2345, 5005, 5678, 6060, 9229]
+
+    /// For each port, the versions with a task that serves it.
+    private var versions: [TaskPort: [TaskSpec]] = [:]
+
+    init(of service: Service, in store: ObjectStore) {
+        store.forEachTask(ofService: service.id) { task in
+            guard task.isServing else { return }
+            for port in Self.served(by: task) where versions[port]?.contains(task.spec) != true {
+                versions[port, default: []].append(task.spec)
+            }
+        }
+    }
+
+    /// The ports that the slot's task leaves to other tasks, as one does that waits for a lock.
+    func standbyPorts(of slot: Slot) -> [TaskPort] {
+        guard let task = slot.tasks.first(where: \.isServing), let seen = task.status.listeners else { return [] }
+        return seen.missing.map(\.port).filter { port in
+            guard let others = versions[port], WayIn.served(on: port, by: task).isEmpty else { return false }
+            return others.contains(task.spec) || task.requiredPorts?.contains(port) == false
+        }
+    }
+
+    /// The ports of `new` that take over from one on which its slot was seen to listen, apart from `standbyPorts`.
+    /// Nil if there are neither.
     ///
     /// After a failed update, the slot's earlier tasks tell. Otherwise a second bad version would pass.
-    static func of(_ new: SwarmTask, in slot: Slot) -> [TaskPort]? {
-        func served(by task: SwarmTask) -> [TaskPort] {
-            let open: [TaskPort] = (task.status.listeners?.ports ?? []).filter { $0.state == .open }.map(\.port)
-            return task.lacksRequiredPorts ? task.requiredPorts ?? [] : open
+    static func of(_ new: SwarmTask, in slot: Slot, standbyPorts: [TaskPort]) -> [TaskPort]? {
+        func expected(of task: SwarmTask) -> [TaskPort] {
+            served(by: task) + (task.lacksRequiredPorts ? task.requiredPorts ?? [] : [])
         }
-        guard let old = (slot.live + slot.tasks.reversed()).first(where: { !served(by: $0).isEmpty }) else {
-            return nil
+        let old: SwarmTask? = (slot.live + slot.tasks.reversed()).first { !expected(of: $0).isEmpty }
+        let ports: [TaskPort] =
+            old.map { of(new, replacing: $0, on: expected(of: $0).filter { !standbyPorts.contains($0) }) } ?? []
+        return ports.isEmpty && standbyPorts.isEmpty ? nil : ports
+    }
+
+    static func served(by task: SwarmTask) -> [TaskPort] {
+        (task.status.listeners?.ports ?? []).filter {
+            $0.state == .open || !WayIn.served(on: $0.port, by: task).isEmpty
+        }.map(\.port)
+    }
+
+    /// The ports without which the service counts as lost: those of the edge, or else the lowest.
+    static func main(among ports: [TaskPort], of task: SwarmTask) -> Set<TaskPort> {
+        let routed: Set<TaskPort> = Set(task.edgePorts ?? []).intersection(ports)
+        guard routed.isEmpty else { return routed }
+        let lowest: TaskPort? = withoutDebuggers(ports, of: task).min { ($0.number, $0) < ($1.number, $1) }
+        return lowest.map { [$0] } ?? []
+    }
+
+    /// A service that has no other port, or routes to such a one, uses it for something else.
+    private static func withoutDebuggers(_ ports: [TaskPort], of task: SwarmTask) -> [TaskPort] {
+        let others: [TaskPort] = ports.filter {
+            !debuggerPorts.contains($0.number) || task.edgePorts?.contains($0) == true
         }
-        return of(new, replacing: old, on: served(by: old))
+        return others.isEmpty ? ports : others
     }
 
     static func isUnreachable(_ task: SwarmTask) -> Bool {
         task.status.listeners.map { $0.missing.count == $0.ports.count } == true
     }
 
-    private static func of(_ new: SwarmTask, replacing old: SwarmTask, on open: [TaskPort]) -> [TaskPort]? {
+    private static func of(_ new: SwarmTask, replacing old: SwarmTask, on open: [TaskPort]) -> [TaskPort] {
         // An update may send a published port, or the edge, to another target.
         let served: [PortConfig] = (old.endpoint?.spec.ports ?? []).filter {
             $0.publishedPort ?? 0 != 0 && TaskPort(targetOf: $0).map(open.contains) == true
@@ -30,8 +78,7 @@ enum RequiredPorts {
         }.compactMap(TaskPort.init(targetOf:))
         let (before, after): (Set<TaskPort>, Set<TaskPort>) = (Set(old.edgePorts ?? []), Set(new.edgePorts ?? []))
         if before.subtracting(after).contains(where: open.contains) { moved += after.subtracting(before) }
-        let ports: [TaskPort] = new.checkedPorts.filter { open.contains($0) || moved.contains($0) }
-        return ports.isEmpty ? nil : ports
+        return withoutDebuggers(new.checkedPorts.filter { open.contains($0) || moved.contains($0) }, of: new)
     }
 
     /// Why an update waits for the task's ports, to follow its name.

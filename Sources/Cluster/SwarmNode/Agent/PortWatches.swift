@@ -23,20 +23,10 @@ struct PortWatches: Sendable {
     }
 
     private static func watch(of task: SwarmTask, _ machine: TaskMachine, _ namespaces: String) -> PortWatch? {
-        var ports: [TaskPort: Set<String>] = task.checkedPorts.reduce(into: [:]) { $0[$1] = [] }
+        let ports: [TaskPort: Set<String>] = task.checkedPorts.reduce(into: [:]) { all, port in
+            all[port] = Set(WayIn.allCases.compactMap { $0.address(for: port, of: task) })
+        }
         guard !ports.isEmpty else { return nil }
-        func address(where matches: (NetworkSpec) -> Bool) -> String? {
-            task.networksAttachments?.first { matches($0.network.spec) }?.addresses?.first?.address.description
-        }
-        if let ingress = address(where: { $0.ingress == true }) {
-            let published: [PortConfig] = (task.endpoint?.spec.ports ?? []).filter { !$0.isHostMode }
-            for port in published.compactMap(TaskPort.init(targetOf:)) { ports[port]?.insert(ingress) }
-        }
-        if let routed = task.edgePorts, case let network = RouteLabels(task.serviceLabels)?.network ?? "edge",
-            let edge = address(where: { $0.name == network })
-        {
-            for port in routed { ports[port]?.insert(edge) }
-        }
         let isOnHost: Bool = task.spec.networks?.contains { $0.target == "host" } == true
         return PortWatch(
             containerID: machine.containerID, namespace: isOnHost ? nil : namespaces + "/" + machine.containerID,

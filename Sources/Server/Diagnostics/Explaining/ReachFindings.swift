@@ -1,5 +1,7 @@
 import Edge
 import Reports
+import Store
+import SwarmCore
 import SwarmModel
 
 /// Why clients do not reach tasks that run: their ports, and the service's routes and addresses.
@@ -20,7 +22,7 @@ struct ReachFindings {
             }
         }
         return groups.map { gap, tasks in
-            let isRequired: Bool = tasks.contains { $0.awaitedPorts.contains(gap.port) || $0.lacksRequiredPorts }
+            let isRequired: Bool = tasks.contains { isAwaited(gap.port, of: $0) }
             let isHarmless: Bool =
                 gap.isOptional && !isRequired && !live.contains { $0.status.listeners?.isOpen(gap.port) == true }
             // A task that has yet to pass its check may take as long as that allows.
@@ -35,10 +37,19 @@ struct ReachFindings {
                 finding.details = ["The update waits, because the previous version was reachable there."]
                 let command: String = context.update(
                     context.serviceName(of: tasks[0]), "--update-require-listening=false")
+                if gap.reason == .notListening, tasks.contains(where: \.isReplacing) {
+                    finding.remedies.append("If it waits for a lock of the old task, use --update-order stop-first.")
+                }
                 finding.remedies.append("To update all the same, run \(command).")
             }
             return finding
         }
+    }
+
+    private func isAwaited(_ port: TaskPort, of task: SwarmTask) -> Bool {
+        guard task.lacksRequiredPorts, task.requiredPorts?.contains(port) == true else { return false }
+        let update: UpdateStatus? = context.store.services[task.serviceID ?? ""]?.updateStatus
+        return update?.isInProgress == true || update?.isPaused == true
     }
 
     func routes(of service: Service) -> [ExplainFinding] {

@@ -1,4 +1,5 @@
 package import APITypes
+import Admission
 import Edge
 package import Store
 package import SwarmModel
@@ -26,9 +27,9 @@ package struct AddressList {
         let spec: ServiceSpec = service.spec
         guard !spec.isJob, spec.isGlobal || spec.isExternal || spec.replicas > 0 else { return [] }
         let (ports, review) = (PortCensus(of: service.id, in: store), routes.review(service.spec))
-        func address(_ text: String, to targets: [TaskPort], failure: String? = nil) -> ServiceAddress {
+        func address(_ text: String, _ way: WayIn, to targets: [TaskPort], failure: String? = nil) -> ServiceAddress {
             let (state, problem): (String, String?) =
-                failure.map { ("unreachable", $0) } ?? Self.state(of: targets, ports, service)
+                failure.map { ("unreachable", $0) } ?? Self.state(of: targets, way, ports, service)
             return ServiceAddress(text, service: service.spec.name, state: state, problem: problem)
         }
         var all: [ServiceAddress] = []
@@ -38,7 +39,7 @@ package struct AddressList {
                 ?? ([nil, .someRoutes].contains(review.failure?.extent) ? refusals[service.id] : nil)
                 ?? (routes.isEdgeServing ? edgeProblem : "the edge has no ready task")
             for (text, host) in route.addresses {
-                var item: ServiceAddress = address(text, to: route.ports, failure: failure)
+                var item: ServiceAddress = address(text, .routed, to: route.ports, failure: failure)
                 item.certificate = host.map { certificates[$0] ?? "none" }
                 if !all.contains(item) { all.append(item) }
             }
@@ -51,7 +52,7 @@ package struct AddressList {
             let number: String = port.publishedPort.flatMap { $0 == 0 ? nil : String($0) } ?? "*"
             let text: String =
                 "\(hosts.isEmpty ? "*" : hosts.joined(separator: ",")):\(number)/\(port.effectiveProtocol)"
-            var item: ServiceAddress = address(text, to: TaskPort(targetOf: port).map { [$0] } ?? [])
+            var item: ServiceAddress = address(text, .published, to: TaskPort(targetOf: port).map { [$0] } ?? [])
             if let gap = census.gaps.first(where: { $0.port == port }), gap.isTotal || item.problem == nil {
                 (item.state, item.problem) = (gap.isTotal ? "unreachable" : "degraded", gap.problem)
             } else if item.state == "listening", census.unknown.contains(port) {
@@ -62,13 +63,15 @@ package struct AddressList {
         return all
     }
 
-    private static func state(of targets: [TaskPort], _ ports: PortCensus, _ service: Service) -> (String, String?) {
+    private static func state(
+        of targets: [TaskPort], _ way: WayIn, _ ports: PortCensus, _ service: Service
+    ) -> (String, String?) {
         guard !targets.isEmpty, !service.spec.isExternal else { return ("unknown", nil) }
         guard ports.tasks > 0 else { return ("unreachable", "no task serves") }
-        guard let gap = targets.compactMap(ports.gap).first else {
-            return (targets.allSatisfy(ports.isOpenEverywhere) ? "listening" : "unknown", nil)
+        guard let gap = targets.compactMap({ ports.gap(on: $0, for: way) }).first else {
+            return (targets.allSatisfy { ports.isOpenEverywhere($0, for: way) } ? "listening" : "unknown", nil)
         }
-        let state: String = ports.isClosedEverywhere(gap.port) ? "unreachable" : "degraded"
+        let state: String = ports.isClosedEverywhere(gap.port, for: way) ? "unreachable" : "degraded"
         return (gap.isOverdue ? state : "starting", ports.describe(gap))
     }
 }

@@ -1,3 +1,4 @@
+import Admission
 import Edge
 package import Store
 package import SwarmCore
@@ -119,16 +120,18 @@ package struct ServiceJudge: Sendable {
         of service: Service, _ ports: PortCensus, _ review: RouteReview.Result, otherwise: ServiceVerdict.State
     ) -> ServiceVerdict? {
         let isPublished: Bool = (service.spec.endpointSpec?.ports ?? []).contains {
-            TaskPort(targetOf: $0).map(ports.isClosedEverywhere) != true
+            TaskPort(targetOf: $0).map { ports.isClosedEverywhere($0, for: .published) } != true
         }
         let isRouted: Bool =
             review.routes.isEmpty
             ? review.failure == nil && ports.hasOpenPort
             : routes.isEdgeServing
-                && review.routes.contains {
-                    review.failure(of: $0) == nil && !$0.ports.contains(where: ports.isClosedEverywhere)
+                && review.routes.contains { route in
+                    review.failure(of: route) == nil
+                        && !route.ports.contains { ports.isClosedEverywhere($0, for: .routed) }
                 }
-        let state: ServiceVerdict.State = isPublished || isRouted ? .degraded : .unreachable
+        let mayBeTunneled: Bool = ports.hasSidecars && ports.gaps.contains { $0.reason == .loopbackOnly }
+        let state: ServiceVerdict.State = isPublished || isRouted || mayBeTunneled ? .degraded : .unreachable
         if let problem = review.failure {
             return ServiceVerdict(state, .badRoute, problem.text, remedy: problem.remedySentence)
         }
