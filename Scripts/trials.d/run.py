@@ -1,6 +1,7 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
 import deaths, endurance, failover, followers, lossless, outages, security, speed, volume_moves, volume_speed, wide
+import year
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -24,6 +25,7 @@ TRIALS = {
     "spread-of-change": (speed.spread_of_change, 5, 3, 20, "time until a new task is in every node's DNS and balancer"),
     "start-100": (speed.start_100, 3, 3, 5, "100 tasks over three nodes"),
     "wide": (wide.wide, 30, 3, 1, "30 nodes (--nodes): joins, idle cost, an update, and the loss of several"),
+    "year": (year.year, 5, 3, 1000, "deployments, replaced nodes and clock jumps of a year; nothing may keep growing"),
     "log-followers": (followers.log_followers, 3, 3, 3, "1,000 followers of logs, and creations meanwhile"),
     "etcd": (speed.etcd, 3, 3, 5, "committed small writes, 1 and 64 clients, beside etcd 3.4 with three members"),
 }
@@ -74,7 +76,7 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(prog="Scripts/trials", description="Black-box trials of a cluster.",
                                      formatter_class=argparse.RawDescriptionHelpFormatter,
                                      epilog="NAME, its default number of rounds, and what it tests:\n" + "\n".join(
-                                         f"  {n:<17}{t[3]:>3}  {t[4]}" for n, t in TRIALS.items()))
+                                         f"  {n:<17}{t[3]:>4}  {t[4]}" for n, t in TRIALS.items()))
     parser.add_argument("name", choices=list(TRIALS), metavar="NAME")
     parser.add_argument("--count", type=int, help="number of rounds")
     parser.add_argument("--lanes", type=int, default=1,
@@ -91,6 +93,8 @@ if __name__ == "__main__":
     options = parser.parse_args()
     if options.name == "wide":
         wide.prepare(parser, options)
+    if options.name == "year":
+        year.prepare(parser, options)
     options.count = options.count or TRIALS[options.name][3]
     if not 1 <= options.lanes <= options.count:
         parser.error(f"--lanes wants a number from 1 to that of the rounds, {options.count}")
