@@ -54,6 +54,11 @@ package struct ResticRepository: Sendable {
 
     // MARK: Backing up
 
+    /// The tags that put a new snapshot after all that exist.
+    package func orderTags(at now: Timestamp) async throws(SwarmError) -> [String] {
+        SnapshotOrder.tags(after: try await listing([[ResticSnapshot.ownTag]]), at: now)
+    }
+
     /// Saves the directory `name` of `parent`. Named from its parent, it keeps its owner and mode.
     ///
     /// With `live`, restic sees that directory there instead. A preliminary snapshot may lack files.

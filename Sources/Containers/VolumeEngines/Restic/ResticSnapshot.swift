@@ -94,7 +94,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         }
     }
 
-    private func value(_ key: String) -> String? {
+    func value(_ key: String) -> String? {
         guard let tag = tags.first(where: { $0.hasPrefix(key + "=") }) else { return nil }
         let parts: [Substring] = tag.dropFirst(key.count + 1).split(separator: "%", omittingEmptySubsequences: false)
         let escaped: [UInt8] = parts.dropFirst().flatMap { part in
@@ -110,6 +110,6 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         )
         var kept: [ResticSnapshot] = all.filter { $0.rejects == nil && $0.pins == nil && !rejected.contains($0.id) }
         for index in kept.indices where pinned.contains(kept[index].id) { kept[index].isPinned = true }
-        return kept.sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+        return SnapshotOrder.sorted(kept)
     }
 }

@@ -36,10 +36,10 @@ package struct ServiceDumps: Sendable {
         pool.last { $0.volume == volume }.flatMap { $0.isDump ? nil : $0 } ?? pool.last
     }
 
-    /// A warning, if the same service has saved a newer dump under another volume.
+    /// A warning, if the same service has saved a newer dump under another volume. `all` are oldest first.
     package static func newerDump(than chosen: ResticSnapshot, among all: [ResticSnapshot]) -> String? {
-        let newer: ResticSnapshot? = all.last {
-            $0.isDump && $0.host == chosen.host && $0.time > chosen.time && $0.series?.service == chosen.series?.service
+        let newer: ResticSnapshot? = all.reversed().prefix { $0.id != chosen.id }.first {
+            $0.isDump && $0.host == chosen.host && $0.series?.service == chosen.series?.service
         }
         guard let newer, let service = newer.series?.service, newer.volume != chosen.volume else { return nil }
         return "service \(service) has a newer dump, from \(newer.time.inWholeSeconds): snapshot \(newer.id.prefix(8)) "

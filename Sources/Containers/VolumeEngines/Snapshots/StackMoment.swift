@@ -21,7 +21,9 @@ package struct StackMoment: Sendable {
         }
         var usable: [(name: String, own: [ResticSnapshot], latest: ResticSnapshot)] = []
         for (name, saved) in Dictionary(grouping: all, by: { $0.volume ?? "" }).sorted(by: { $0.key < $1.key }) {
-            let early: [ResticSnapshot] = saved.filter { time($0).inWholeSeconds <= limit ?? $0.time }
+            var early: [ResticSnapshot] = saved.filter { time($0).inWholeSeconds <= limit ?? $0.time }
+            // A later snapshot with a date of 1970 is not from before the limit.
+            if limit != nil { early.sort { $0.time < $1.time } }
             let own: [ResticSnapshot] = early.filter { !$0.isDump }
             if let latest = own.last { usable.append((name, own, latest)) }
             if early.isEmpty {

@@ -50,8 +50,9 @@ final class SwarmBackupUploads {
         let target: BackupTarget = try store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self)
         let repository: ResticRepository = try context.repository(name, target)
         let file: [UInt8] = try await BackupWorker.run { try input.content().encrypted(with: passphrase) }
+        let tags: [String] = Self.tags + extraTags + (try await repository.orderTags(at: context.clock.timestamp()))
         let snapshot: VolumeStepResult.Snapshot = try await repository.backUp(
-            file: Self.fileName, host: store.cluster?.id ?? "", tags: Self.tags + extraTags, progress: { _ in },
+            file: Self.fileName, host: store.cluster?.id ?? "", tags: tags, progress: { _ in },
             from: { stream throws(SwarmError) in try await stream.write(file) })
         let address: String = "'" + target.shownAddress.replacing("'", with: #"'\''"#) + "'"
         return SwarmBackupUpload(

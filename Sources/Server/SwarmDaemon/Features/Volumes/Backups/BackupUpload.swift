@@ -18,11 +18,12 @@ struct BackupUpload: Sendable {
             throw SwarmError(.failedPrecondition, "the staged copy is gone, or the node has restarted. Try again")
         }
         var result = VolumeStepResult()
+        let order: [String] = try await orderTags()
         for source in staging.sources {
             let path: String = staging.path(of: source)
             let bytes: Int64? = try await BlockingWork.run { TreeSize.of(path)?.bytes }
             result.snapshots[source.name] = try await repository.backUp(
-                source.name, in: staging.directory, host: job.swarmID, tags: tags(source, bytes: bytes),
+                source.name, in: staging.directory, host: job.swarmID, tags: tags(source, bytes: bytes) + order,
                 progress: progress)
         }
         result.warning = await applyRetention(after: result)
@@ -37,12 +38,13 @@ struct BackupUpload: Sendable {
             throw SwarmError(.invalidArgument, "the mode command needs a command. Set backup.command, or use --command")
         }
         var result = VolumeStepResult()
+        let order: [String] = try await orderTags()
         for source in sources {
             let containers: [ContainerInfo] = try await runtime.containers()
             guard let task = Self.task(of: settings.service, with: source.name, among: containers) else { continue }
             result.snapshots[source.name] = try await repository.backUp(
-                file: repository.dumpPath(of: source.name), host: job.swarmID, tags: tags(source, bytes: nil),
-                progress: progress
+                file: repository.dumpPath(of: source.name), host: job.swarmID,
+                tags: tags(source, bytes: nil) + order, progress: progress
             ) { input throws(SwarmError) in
                 let ending: CommandResult = try await runtime.streamCommand(["/bin/sh", "-c", command], in: task.id) {
                     bytes throws(SwarmError) in try await input.write(bytes)
@@ -77,6 +79,10 @@ struct BackupUpload: Sendable {
         return SwarmError(
             .failedPrecondition, "the backup command in \(task) \(fault), so nothing was saved",
             underlying: QuotedOutput(ending.output))
+    }
+
+    func orderTags() async throws(SwarmError) -> [String] {
+        try await repository.orderTags(at: SystemClock.timestamp())
     }
 
     func tags(_ source: VolumeBackupRunner.Source, bytes: Int64?) -> [String] {

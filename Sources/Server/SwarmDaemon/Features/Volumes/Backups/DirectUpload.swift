@@ -25,13 +25,14 @@ struct DirectUpload: Sendable {
 
     func prepareFinalPass(showing activity: String) async throws(SwarmError) -> FinalPass.Work {
         let sizes: [TreeSize] = try await staging.measure()
+        let order: [String] = try await upload.orderTags()
         var repository: ResticRepository = upload.repository
         repository.limits.lock = Self.lockTimeout
         return { [repository] () throws(SwarmError) in
             for (source, size) in zip(staging.sources, sizes) {
                 _ = try await repository.backUp(
                     source.name, in: staging.directory, live: source.directory, host: host,
-                    tags: upload.tags(source, bytes: size.inodes > 0 ? size.bytes : nil)
+                    tags: upload.tags(source, bytes: size.inodes > 0 ? size.bytes : nil) + order
                 ) { upload.progress(VolumeProgress(activity, bytes: $0.bytes, totalBytes: $0.totalBytes)) }
             }
         }

@@ -22,7 +22,8 @@ struct RetentionPreview: Sendable {
         let tags: [String] = ResticSnapshot.tags(
             volume: name, stack: nil, mode: mode, operation: "next", bytes: nil, history: store.volumes[name]?.history)
         let next = ResticSnapshot(
-            id: "next", time: now, host: host, tags: tags + ResticSnapshot.tags(of: change.series))
+            id: "next", time: now, host: host,
+            tags: tags + ResticSnapshot.tags(of: change.series) + SnapshotOrder.tags(after: snapshots, at: now))
         return RetentionRule(volume: name, change.series, host: host, keep: change.keep).expired(
             among: snapshots + [next], sparing: VolumeDispatch(store).sparedSnapshots(of: [name]) + [next.id])
     }

@@ -56,6 +56,7 @@ struct SnapshotFinder: Sendable {
         let (own, warnings) = try choice.snapshots(ofSwarm: request.swarm, in: scope.store.cluster)
         let latest: ResticSnapshot = ServiceDumps.latest(for: volume, among: own) ?? own[own.count - 1]
         var found = Found(target: name, snapshot: latest, warnings: warnings)
+        if let warning = SnapshotOrder.warning(aboutLatest: latest, at: api.now()) { found.warnings.append(warning) }
         if let other = latest.volume, other != volume {
             found.warnings.append("using the service's newest dump, which is saved under volume \(other)")
         }
@@ -110,7 +111,8 @@ struct SnapshotFinder: Sendable {
             Self.targets(usedBy: volume, in: store).contains(where: { $0.lowercased() == name.lowercased() }),
             case .success(let found) = await api.node.nodeCalls.call(Self.call, on: node, query, timeout: .seconds(20))
         {
-            return found
+            // An older node sorts by date.
+            return SnapshotOrder.sorted(found)
         }
         return try await Self.list(query, api.node.context, limit: .max)
     }
@@ -126,7 +128,7 @@ struct SnapshotFinder: Sendable {
                     + (query.withDumps == true ? [ResticSnapshot.dumpTags] : []))
             let own: [ResticSnapshot] = all.filter { $0.volume == query.volume }.suffix(limit)
             let others: [ResticSnapshot] = all.filter { $0.volume != query.volume }.suffix(limit)
-            return (own + others).sorted { ($0.time, $0.id) < ($1.time, $1.id) }
+            return SnapshotOrder.sorted(own + others)
         }
     }
 

@@ -66,7 +66,7 @@ enum SnapshotListRoute {
         _ snapshots: [ResticSnapshot], _ results: [BackupResult], target: String, swarm: ObjectID?
     ) -> VolumeBackupList {
         let results: [BackupResult] = results.filter { $0.target.lowercased() == target.lowercased() }
-        var entries: [VolumeBackupList.Entry] = snapshots.map { snapshot in
+        let entries: [VolumeBackupList.Entry] = snapshots.map { snapshot in
             let result: BackupResult? = results.first { $0.snapshot.map(snapshot.id.hasPrefix) == true }
             var entry = VolumeBackupList.Entry(id: snapshot.id, time: snapshot.time, mode: snapshot.mode ?? "")
             (entry.bytes, entry.warning) = (result?.bytes ?? snapshot.bytes, result?.warning)
@@ -74,11 +74,12 @@ enum SnapshotListRoute {
             (entry.series, entry.isPinned) = (snapshot.series?.description, snapshot.isPinned)
             return entry
         }
-        for result in results where result.error != nil {
+        let failures: [VolumeBackupList.Entry] = results.filter { $0.error != nil }.map { result in
             var entry = VolumeBackupList.Entry(id: nil, time: result.startedAt, mode: result.mode.rawValue)
             entry.error = result.error
-            entries.append(entry)
+            return entry
         }
-        return VolumeBackupList(target: target, backups: entries.sorted { $0.time > $1.time })
+        let all = SnapshotOrder.merged(entries, failures.sorted { $0.time < $1.time }, by: \.time)
+        return VolumeBackupList(target: target, backups: all.reversed())
     }
 }

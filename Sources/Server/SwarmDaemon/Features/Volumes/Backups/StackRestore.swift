@@ -24,10 +24,10 @@ struct StackRestore: Sendable {
         for name in names {
             let found: [ResticSnapshot] = try await SnapshotFinder(api).everything(at: name, scope).filter(belongs)
             for snapshot in found { targets[snapshot.id] = name }
-            saved += found
+            saved = SnapshotOrder.merged(saved, found, by: \.time)
         }
         let choice = SnapshotChoice(
-            saved.sorted { $0.time < $1.time },
+            saved,
             of: "stack \(stack) at backup target \(names.joined(separator: ", "))" + scope.snapshots.limitation)
         let (own, warnings) = try choice.snapshots(ofSwarm: body.swarm, in: scope.store.cluster)
         let unused: Set<String> = Set(own.compactMap(\.volume)).filter {
@@ -45,6 +45,7 @@ struct StackRestore: Sendable {
             + gaps(besides: Set(own.compactMap(\.volume)), Set(early.compactMap(dumps.service)))
             + unused.sorted().map { "volume \($0) is not restored: no service follows it now" }
         response.warnings += moment.snapshots.compactMap(scope.store.doubt(about:))
+        response.warnings += moment.snapshots.compactMap { SnapshotOrder.warning(aboutLatest: $0, at: api.now()) }
         let parts: [VolumeCommand.Part] = try await parts(of: moment.snapshots, at: targets, on: node)
         let caller: Principal = scope.principal
         var batch: ObjectID?
