@@ -266,11 +266,15 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
 
     /// A node's certificate lasts so long when nobody asked for another time.
     private static let certificateValidity: Duration = .seconds(90 * 24 * 3600)
+    package static let removedNodesKept: Int = 32
 
     /// Remembers that a node was removed. Its certificate says what it was until it ends: nobody may go by that.
     package mutating func expel(_ node: ObjectID, at time: Timestamp) {
         let validity = max(.nanoseconds(spec.caConfig?.nodeCertExpiry ?? 0), Self.certificateValidity)
-        var removed = (removedNodes ?? [:]).filter { $0.value > time }
+        // The clock may be ahead, so the latest ones stay although their time seems to be over.
+        let ended = (removedNodes ?? [:]).filter { $0.value <= time }.sorted { ($0.value, $0.key) < ($1.value, $1.key) }
+        var removed = removedNodes ?? [:]
+        for (id, _) in ended.dropLast(Self.removedNodesKept) { removed[id] = nil }
         removed[node] = time + validity
         removedNodes = removed
     }

@@ -100,6 +100,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [0, 1_831_536_000] as [Int64])
+    func `keys that were made by a wrong clock work once it is corrected`(seconds: Int64) throws {
+        let wrong = Timestamp(nanoseconds: seconds * 1_000_000_000)
+        let now = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
+        var keys = try IdentityKeys(cluster: "c", at: wrong)
+        try keys.rotate(at: wrong)
+        let root = try X509Certificate(der: keys.current.root)
+        #expect(root.notBefore < now.seconds && now.seconds < root.notAfter)
+        #expect(try keys.trust(at: now).keys.count == 2)
+    }
+
     @Test func `retired keys lose their secrets at once, and their trust after a day`() throws {
         let now = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
         var keys = try IdentityKeys(cluster: "c", at: now)

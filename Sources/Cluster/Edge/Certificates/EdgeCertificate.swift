@@ -95,6 +95,15 @@ package struct EdgeCertificate: ResourcePayload, Equatable {
         return ordered.renewalTime(lead: .hours(30 * 24))
     }
 
+    /// Without the waits that a clock which was ahead has left: they end later than any wait can.
+    func withoutDatesAhead(of now: Timestamp) -> EdgeCertificate {
+        var (record, latest): (EdgeCertificate, Timestamp) = (self, now + .hours(1))
+        (record.attempts, record.successes) = (attempts.filter { $0 <= latest }, successes.filter { $0 <= latest })
+        if retryAt > latest + .hours(24) { record.retryAt = .zero }
+        if limitedUntil > latest + .hours(7 * 24) { record.limitedUntil = .zero }
+        return record
+    }
+
     func recentOrders(at now: Timestamp) -> Int { attempts.count { $0 + Self.orderWindow > now } }
 
     /// Whether a host that is routed again would gain nothing from this record.
@@ -112,6 +121,7 @@ package struct EdgeCertificate: ResourcePayload, Equatable {
     }
 
     package mutating func requestRenewal(_ settings: EdgeSettings, at now: Timestamp) throws(SwarmError) {
+        self = withoutDatesAhead(of: now)
         var allowed: Timestamp = allowedAt(settings)
         if attemptedDirectory == settings.directory, successes.count >= Self.maximumRepeats {
             allowed = max(allowed, successes[0] + .hours(7 * 24))
@@ -125,6 +135,7 @@ package struct EdgeCertificate: ResourcePayload, Equatable {
 
     /// Counts the order as failed, which it stays if the leader dies meanwhile.
     package mutating func beginOrder(_ settings: EdgeSettings, at now: Timestamp) {
+        self = withoutDatesAhead(of: now)
         if attemptedDirectory != settings.directory { (attempts, successes, limitedUntil) = ([], [], .zero) }
         if attemptedRevision != settings.revision { failures = 0 }
         (attemptedRevision, attemptedDirectory) = (settings.revision, settings.directory)
@@ -138,7 +149,8 @@ package struct EdgeCertificate: ResourcePayload, Equatable {
         case .success(let pair):
             (ordered, directory, error, failures, isRenewalRequested) = (pair, server, nil, 0, false)
             successes = successes.suffix(Self.maximumRepeats - 1) + [now]
-            retryAt = .zero
+            // To a clock that is ahead each new certificate has expired, and more orders would use up the CA's limit.
+            retryAt = pair.notAfter <= now ? now + .hours(24) : .zero
         case .failure(let failure):
             error = failure.message
             switch failure.kind {

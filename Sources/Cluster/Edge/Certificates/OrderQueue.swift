@@ -29,12 +29,13 @@ package struct OrderQueue: Sendable {
         let wanted: Set<String> = Set(state.choice.hosts.values.compactMap(\.order))
         var orders: [String?: Int] = [:]
         for (name, record) in state.certificates {
-            orders[state.owners[name]?.first ?? nil, default: 0] += record.recentOrders(at: now)
+            let stack: String? = state.owners[name]?.first ?? nil
+            orders[stack, default: 0] += record.withoutDatesAhead(of: now).recentOrders(at: now)
         }
         var (entries, room): ([Entry], Int) = ([], EdgeCertificate.maximumCount - state.certificates.count)
         for name in wanted {
             let record: EdgeCertificate? = state.certificates[name]
-            let time: Timestamp = record?.nextOrder(settings) ?? .zero
+            let time: Timestamp = record?.withoutDatesAhead(of: now).nextOrder(settings) ?? .zero
             if let record, record.isCurrent(settings, at: now) { current.append(record) }
             obstacles[name] = Self.obstacle(to: name, settings, state, isDue: time <= now)
             guard time <= now, obstacles[name] == nil else { continue }
@@ -76,7 +77,7 @@ package struct OrderQueue: Sendable {
         let unused: [EdgeCertificate] = state.certificates.values.filter {
             state.choice.hosts[$0.host] == nil && $0.uploaded == nil && !served.contains($0.ordered?.fingerprint ?? "")
         }
-        obsolete = unused.filter { $0.isObsolete(at: now) }.map(\.host).sorted()
+        obsolete = unused.filter { $0.withoutDatesAhead(of: now).isObsolete(at: now) }.map(\.host).sorted()
         guard needsRoom, obsolete.isEmpty else { return }
         let oldest = unused.min { ($0.ordered?.notAfter ?? .zero, $0.host) < ($1.ordered?.notAfter ?? .zero, $1.host) }
         obsolete = oldest.map { [$0.host] } ?? []

@@ -77,7 +77,8 @@ package struct KeyDirectory: Sendable {
     }
 
     package func isRotationDue(every interval: Duration, at time: Timestamp) -> Bool {
-        time - generation.startedAt >= interval
+        // A date this far in the future is from a clock that was ahead.
+        time - generation.startedAt >= interval || generation.startedAt - time > max(interval, .seconds(3600))
     }
 
     package mutating func rotate(at time: Timestamp) {

@@ -12,6 +12,8 @@ package struct AccessToken: ResourcePayload, Equatable {
     /// Nil if the role covers the whole swarm.
     package var stacks: [String]?
     package var expiresAt: Timestamp?
+    /// By the same clock as `expiresAt`, and set with it.
+    package var issuedAt: Timestamp?
     package var createdBy: String?
     /// Set if the token came from a sign-in.
     var session: Session?

@@ -124,8 +124,17 @@ package final class Authenticator: Sendable {
     }
 
     private func checkExpiry(of token: AccessTable.Token) throws(APIError) {
-        guard let expiry = token.payload.expiresAt, expiry <= timestamp() else { return }
+        guard let expiry = token.payload.expiresAt else { return }
+        let now: Timestamp = timestamp()
         let remedy = token.payload.session == nil ? "ask an admin for a new one" : "sign in again"
+        // It would last longer by as much as its clock was ahead.
+        if let start = token.payload.issuedAt, start > now + .seconds(24 * 3600), !now.isUnset(given: start) {
+            throw APIError(
+                .unauthorized,
+                "the token \(token.name) was issued in the future, at \(start.inWholeSeconds), so its expiry cannot be "
+                    + "trusted: correct this node's clock if it is behind, or else \(remedy)")
+        }
+        guard expiry <= now else { return }
         throw APIError(.unauthorized, "the token \(token.name) expired at \(expiry): \(remedy)")
     }
 

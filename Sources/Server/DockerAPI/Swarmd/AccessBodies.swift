@@ -16,7 +16,7 @@ extension RoleGrant {
                 "invalid expiry \(String(expires.prefix(40)).debugDescription): give a duration from 1s to 87600h, "
                     + "such as 24h, or leave it out for a token that does not expire")
         }
-        token.expiresAt = now + .nanoseconds(nanoseconds)
+        (token.issuedAt, token.expiresAt) = (now, now + .nanoseconds(nanoseconds))
         return token
     }
 }

@@ -112,6 +112,8 @@ import Testing
         #expect(swarm.directory.generation == generation)
         #expect(!swarm.directory.isRotationDue(every: .seconds(60), at: generation.startedAt + .seconds(59)))
         #expect(swarm.directory.isRotationDue(every: .seconds(60), at: generation.startedAt + .seconds(60)))
+        #expect(!swarm.directory.isRotationDue(every: .seconds(60), at: generation.startedAt + .seconds(-90)))
+        #expect(swarm.directory.isRotationDue(every: .seconds(60), at: generation.startedAt + .seconds(-86_400)))
     }
 
     @Test func `an update holds only what changed, and a malformed report changes nothing`() throws {

@@ -64,6 +64,14 @@ import Testing
         #expect(swarm.with { $0.fetches } == 1)
     }
 
+    @Test(arguments: [(1, "viewer"), (365 * 24, "401")])
+    func `a token from a clock that was far ahead does not outlast its lifetime`(hours: Int, verdict: String) async {
+        let token = swarm.addToken("early", for: .seconds((hours + 1) * 3600))
+        let issue: Timestamp = Timestamp(nanoseconds: 0) + .seconds(hours * 3600)
+        swarm.with { $0.contents.tokens[0].payload.issuedAt = issue }
+        #expect(await authenticator.verdict(token) == verdict)
+    }
+
     @Test func `a revoked token is refused once the lease has ended`() async {
         let token = swarm.addToken("ci")
         for _ in 0..<10 { #expect(await authenticator.verdict(token) == "viewer") }

@@ -151,7 +151,7 @@ package final class SignInRoutes: Sendable {
         let (secret, name) = (TokenSecret(), SessionTable.newName(at: providerName, for: claims))
         let owner = AccessToken.Session(providerID: attempt.resource.id, issuer: provider.issuer, subject: subject)
         var token = AccessToken(secret, role: grant.role, stacks: grant.stacks)
-        (token.session, token.expiresAt) = (owner, node.now() + provider.lifetime)
+        (token.session, token.issuedAt, token.expiresAt) = (owner, node.now(), node.now() + provider.lifetime)
         token.createdBy = "provider " + providerName
         let spec = try CustomResourceSpec(name: name, token)
         let displaced: [ObjectID] = try SessionTable(await node.read(), at: node.now()).displaced(by: owner)

@@ -32,12 +32,13 @@ struct IdentityKeys: ResourcePayload, Equatable {
             (root, tokenKey) = ([], token.publicKey.subjectPublicKeyInfo)
             (rootSecret, tokenSecret) = (key.pkcs8, token.pkcs8)
             do throws(CryptoError) {
-                // Some verifiers try only the first root of a name.
+                // Some verifiers try only the first root of a name. The root is valid even if this clock is wrong.
                 var template: X509Template = X509Template(
                     subject: try X509Name(commonName: "swarm-identity-" + keyID), publicKey: key.publicKey,
                     serial: X509Template.randomSerial(),
-                    notBefore: now.seconds - CertificateAuthority.backdate.components.seconds,
-                    notAfter: (now + CertificateAuthority.rootValidity).seconds, usage: .authority(pathLength: 0))
+                    notBefore: min(now, .earliestPlausible).seconds - CertificateAuthority.backdate.components.seconds,
+                    notAfter: (max(now, .earliestPlausible) + CertificateAuthority.rootValidity).seconds,
+                    usage: .authority(pathLength: 0))
                 template.uris = ["spiffe://" + cluster]
                 root = try template.signed(by: key).der
             } catch { throw SwarmError(.internal, "cannot make a root for identities", cause: error.description) }
@@ -106,6 +107,8 @@ struct IdentityKeys: ResourcePayload, Equatable {
     }
 
     private func trusted(at now: Timestamp) -> [Generation] {
-        [current, next] + retired.filter { now < $0.trustedUntil ?? now }
+        // A later end is from a clock that was ahead.
+        let latest: Timestamp = now + .seconds(2 * IdentitySigner.certificateSeconds)
+        return [current, next] + retired.filter { $0.trustedUntil.map { now < $0 && $0 <= latest } == true }
     }
 }
