@@ -31,6 +31,8 @@ extension Workspace {
             task.createdAt = min(known.createdAt, moment(position))
             task.status.timestamp = min(known.status.timestamp, now)
             task.runningSince = known.runningSince.map { min($0, now) }
+            task.updatedAt = min(known.updatedAt, now)
+            task.notReadySince = known.notReadySince.map { min($0, now) }
             task.replacement?.endedAt = known.replacement?.endedAt.map { min($0, now) }
             let shift = task.createdAt - known.createdAt
             task.replacement?.deadline = known.replacement?.deadline.map { $0 + shift }
@@ -47,6 +49,7 @@ extension SwarmTask {
         if createdAt > now || status.timestamp > now { return true }
         if let handoverAt, handoverAt > now { return true }
         if let runningSince, runningSince > now { return true }
+        if max(updatedAt, notReadySince ?? .zero) > now + SteadyClock.tolerance { return true }
         return startAfter.map { $0 > now && $0 > now + longestRestartDelay } ?? false
     }
 

@@ -93,7 +93,8 @@ extension Workspace {
             }
         }
         for node in store.nodesDown {
-            let limit = node.updatedAt + Reconciler.orphanAfter
+            let since: Timestamp = store.settled.clock.start(of: Reconciler.orphanAfter, dated: node.updatedAt)
+            let limit = since + Reconciler.orphanAfter
             for task in store.tasks(onNode: node.id) where !task.isStopped && !task.mayHoldLease {
                 let isOverdue = limit <= now
                 if !isOverdue { revisit(at: limit) }

@@ -27,8 +27,10 @@ extension Workspace {
     mutating func removeIfExpired(_ service: Service) {
         let tasks: [SwarmTask] = store.tasks(ofService: service.id)
         guard tasks.allSatisfy({ $0.isStopped || $0.status.state < .assigned }), service.quarantine == nil,
-            let expiry = tasks.map({ $0.status.timestamp + OneOffCommand.retention }).max()
+            let end = tasks.map(\.status.timestamp).max()
         else { return }
+        let expiry: Timestamp =
+            store.settled.clock.start(of: OneOffCommand.retention, dated: end) + OneOffCommand.retention
         guard expiry <= now, draft.accepts(.service, service.id) else { return revisit(at: max(expiry, now)) }
         draft.remove(.service, service.id)
     }

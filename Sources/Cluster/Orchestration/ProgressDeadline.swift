@@ -58,8 +58,11 @@ struct ProgressDeadline {
         }
         let startPeriod: Int64? = tasks.filter { $0.status.state == .starting }
             .compactMap { $0.spec.containerSpec?.healthcheck?.startPeriod }.max()
+        let wait: Duration = longestStop + .nanoseconds(startPeriod ?? 0) + limit
+        // The delay between batches makes the last progress a date in the future.
+        let start: Timestamp = max(lastProgress, store.settled.clock.start(of: wait, dated: lastProgress))
         return (
-            lastProgress + longestStop + .nanoseconds(startPeriod ?? 0) + limit,
+            start + wait,
             "no progress for \(GoDuration.format(limit.wholeNanoseconds)): \(reason)"
         )
     }

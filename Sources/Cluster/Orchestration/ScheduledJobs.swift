@@ -15,7 +15,7 @@ extension Workspace {
         }
         // What this plan decides for a parent can be dropped as stale while the child's part is kept.
         let base = draft.base
-        var planner = RunPlanner(job, at: now)
+        var planner = RunPlanner(job, at: now, clock: store.settled.clock)
         planner.advance { base.services.named($0) }
         planner.cutHistory { base.childJobIDs(of: service.spec.name).compactMap { base.services[$0] } }
         job = planner.job

@@ -22,6 +22,10 @@ package struct SettledServices: Sendable {
     fileprivate var seenChanges: TreeSet<ServiceChange> = []
     /// Of the store in which every node had what its tasks need.
     fileprivate var nodesIndex: UInt64?
+    /// Whether the store was found to have no dates in the future.
+    package fileprivate(set) var hasCheckedDates: Bool = false
+    /// The leader's. A wait that is overdue by up to two days is taken to be over: managers may have been off.
+    package var clock = SteadyClock(slack: .seconds(48 * 3600))
 
     package init() {}
 
@@ -91,5 +95,6 @@ extension StoreDraft {
         let end = store.nextRevisit.map { $0 + .nanoseconds(-1) } ?? Timestamp(nanoseconds: .max)
         for removed in store.settled.timed.due(at: end) { store.settled.forget(removed) }
     }
+    package mutating func settleDates() { store.settled.hasCheckedDates = true }
     package mutating func unsettle(_ service: ObjectID) { store.settled.remove(service) }
 }

@@ -71,6 +71,7 @@ extension NodeMachine {
     private mutating func lead(at now: Instant, time: Timestamp) -> [NodeEffect] {
         var effects: [NodeEffect] = trackRoutes(at: now) + confirmLeases(at: now, time)
         manager?.noticeClock(time, isPlanning: planning != nil)
+        manager?.settled.clock.read(time, at: now)
         // Interpreting a write may end this leadership.
         while manager?.pipeline.hasRoom == true {
             let batch = nextBatch(at: now, time, &effects)

@@ -36,6 +36,7 @@ package enum Planner {
         guard store.cluster != nil else { return Plan(actions: [], revisitAt: nil) }
         var draft = StoreDraft(store, maximumActions: maximumActions)
         var generator = SeededGenerator(seed: seed)
+        DateRepair.run(in: &draft, at: now)
         let revisit = Reconciler.reconcile(&draft, at: now, using: &generator)
         Allocator.allocate(&draft, at: now, facts: facts)
         Scheduler.schedule(&draft, at: now, loads: loads, preemptor: PreemptionStops(at: now)) {

@@ -27,6 +27,20 @@ import Testing
         #expect(excess { $0.count = 1 } == ["web1", "web2", "db0"])
     }
 
+    @Test(arguments: [-365, 365, 20_000])
+    func `after a jump of the clock, a log stays for its whole time and no longer`(days: Int) {
+        var (log, clock) = (StoredLog(), SteadyClock())
+        let (limits, removal) = (LogArchiveLimits(), Timestamp(nanoseconds: 1_800_000_000_000_000_000))
+        log.removedAt = removal
+        clock.read(removal, at: .zero)
+        let counts: [Int] = [.zero, limits.age - .seconds(1), limits.age].map { wait in
+            let now: Timestamp = removal + .seconds(days * 86_400) + wait
+            clock.read(now, at: Instant.zero + wait)
+            return limits.excess(of: [log], free: nil, now: now, clock: clock).count
+        }
+        #expect(counts == [0, 0, 1])
+    }
+
     @Test func `logs give way as the disk fills`() {
         #expect([3600, 3000, 0].map { excess(free: $0).count } == [0, 1, 4])
     }

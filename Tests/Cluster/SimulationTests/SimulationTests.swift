@@ -325,8 +325,8 @@ import Testing
         try world.settle()
     }
 
-    @Test(arguments: [-7200, 7200] as [Int64])
-    func `clocks that jump by two hours, and back, restart nothing and keep nothing waiting`(seconds: Int64) throws {
+    @Test(arguments: [-7200, 7200, 365 * 86_400, -1_700_000_000] as [Int64])
+    func `clocks that jump by hours or years, and back, restart nothing and keep nothing waiting`(seconds: Int64) throws {
         var world = try quiet()
         let before = world.runningContainers(except: -1)
         let leader = try #require(world.leader)

@@ -67,6 +67,12 @@ import Testing
         #expect(copies.volumes.all().isEmpty)
         #expect(try copies.report(at: now + .seconds(86_399)).expired.isEmpty)
         #expect(try copies.report(at: now + .seconds(86_400)).expired == ["data"])
+        var clock = SteadyClock()
+        for (seconds, count) in [(0, 0), (86_400, 1)] {
+            let ahead: Timestamp = now + .seconds(365 * 86_400 + seconds)
+            clock.read(ahead, at: Instant.zero + .seconds(seconds))
+            #expect(try copies.report(at: ahead, clock: clock).expired.count == count)
+        }
         try copies.discardOldCopy(try #require(copies.oldCopies().first))
         copies.emptyTrash()
         #expect(scratch.shell("find .copies/old .copies/trash -mindepth 1; cat .outside/file") == "kept")

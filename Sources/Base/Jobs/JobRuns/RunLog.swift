@@ -59,6 +59,11 @@ package struct RunLog: Sendable, Equatable, Codable {
         }
     }
 
+    /// A success that is dated in the future would hide every failure until then from an alert on its age.
+    mutating func takeBackLastSuccess(to now: Timestamp) {
+        if let date = lastSuccess, date > now + SteadyClock.tolerance, !now.isUnset(given: date) { lastSuccess = now }
+    }
+
     /// Removes the runs that were among the first so many to end.
     mutating func removeFinished(through count: UInt64, keeping kept: Set<UInt64>) {
         runs.removeAll { $0.finishOrder ?? .max <= count && !kept.contains($0.number) }

@@ -8,13 +8,17 @@ package struct RunPlanner {
 
     package private(set) var job: ScheduledJob
     private let now: Timestamp
+    private let clock: SteadyClock
     /// Finished runs that are kept beyond `cron.history` for what they know of the parents.
     private var kept: Set<UInt64> = []
 
-    package init(_ job: ScheduledJob, at now: Timestamp) { (self.job, self.now) = (job, now) }
+    package init(_ job: ScheduledJob, at now: Timestamp, clock: SteadyClock = SteadyClock()) {
+        (self.job, self.now, self.clock) = (job, now, clock)
+    }
 
     /// - Parameter findService: looks a name up in a state that is committed no later than this plan.
     package mutating func advance(findService: @escaping (String) -> Service?) {
+        job.log.takeBackLastSuccess(to: now)
         enforceTimeout()
         var graph = ParentRuns(findService: findService)
         graph.update(&job, at: now)
@@ -42,7 +46,7 @@ package struct RunPlanner {
     package var revisitAt: Timestamp? {
         var times = [job.nextRun]
         if let timeout = job.options.cronTimeout {
-            times += job.log.runs(.running).map { run in run.startedAt.map { $0 + timeout } }
+            times += job.log.runs(.running).map { run in run.startedAt.map { end(of: timeout, since: $0) } }
         }
         if let deadline = job.options.cronDeadline {
             times += readyRuns.filter { !$0.trigger.isRequested }.map { $0.scheduledAt + deadline + .nanoseconds(1) }
@@ -52,12 +56,16 @@ package struct RunPlanner {
 
     private var readyRuns: [JobRun] { job.log.runs(.waiting).filter { !$0.lacksParents } }
 
+    private func end(of timeout: Duration, since start: Timestamp) -> Timestamp {
+        clock.start(of: timeout, dated: start) + timeout
+    }
+
     private mutating func enforceTimeout() {
         for run in job.log.runs(.running) {
             // The clock of the leader that started it may have been ahead.
             let start = min(run.startedAt ?? now, now)
             job.log.change(run.number) { $0.startedAt = start }
-            guard let timeout = job.options.cronTimeout, start + timeout <= now else { continue }
+            guard let timeout = job.options.cronTimeout, end(of: timeout, since: start) <= now else { continue }
             finish(run, .failed, "timed out after \(GoDuration.format(timeout.wholeNanoseconds))")
         }
     }

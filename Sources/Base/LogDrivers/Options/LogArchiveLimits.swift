@@ -16,14 +16,17 @@ package struct LogArchiveLimits: Sendable, Equatable {
     }
 
     /// The logs to delete. The service with the most loses its oldest, so a crash loop does not displace the others.
-    package func excess(of logs: [StoredLog], free: Int?, now: Timestamp) -> [StoredLog] {
-        let isExpired = { (log: StoredLog) in now - (log.removedAt ?? now) >= age }
+    package func excess(of logs: [StoredLog], free: Int?, now: Timestamp, clock: SteadyClock = SteadyClock())
+        -> [StoredLog]
+    {
+        let start = { (log: StoredLog) in clock.start(of: age, dated: log.removedAt ?? now) }
+        let isExpired = { (log: StoredLog) in now - start(log) >= age }
         let size = { (logs: [StoredLog]) in logs.reduce(0) { $0 + $1.bytes } }
         let allowed = allowedBytes(used: size(logs), free: free)
         var (excess, kept) = (logs.filter(isExpired), logs.filter { !isExpired($0) })
         var used = size(kept)
         guard used > allowed || kept.count > count else { return excess }
-        kept.sort { ($0.removedAt ?? now) < ($1.removedAt ?? now) }
+        kept.sort { (start($0), $0.removedAt ?? now) < (start($1), $1.removedAt ?? now) }
         var shares = Dictionary(grouping: kept, by: \.serviceName).mapValues { (bytes: size($0), count: $0.count) }
         while used > allowed || kept.count > count {
             let weights: [Int] = kept.map { shares[$0.serviceName].map { used > allowed ? $0.bytes : $0.count } ?? 0 }

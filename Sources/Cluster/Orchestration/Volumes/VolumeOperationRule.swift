@@ -84,13 +84,16 @@ struct VolumeOperationRule {
     }
 
     /// When a wait that has begun with the operation's last change makes it fail.
-    var deadline: Timestamp { lastChange + Self.taskTimeout }
-    private var lastChange: Timestamp { min(store.resources[operation.id]?.updatedAt ?? now, now) }
+    var deadline: Timestamp { end(of: Self.taskTimeout) }
+
+    private func end(of wait: Duration) -> Timestamp {
+        store.settled.clock.start(of: wait, dated: min(store.resources[operation.id]?.updatedAt ?? now, now)) + wait
+    }
 
     /// The time counts from the operation's last change.
     private func awaiting(_ subject: String?, for limit: Duration) -> Step {
         guard let subject else { return .advance }
-        let deadline: Timestamp = lastChange + limit
+        let deadline: Timestamp = end(of: limit)
         return deadline > now
             ? .wait(until: deadline) : .fail("waited \(GoDuration.format(limit.wholeNanoseconds)) for \(subject)")
     }

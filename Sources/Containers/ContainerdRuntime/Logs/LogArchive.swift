@@ -15,6 +15,7 @@ package final class LogArchive: Sendable {
         var logs: [String: StoredLog] = [:]
         /// Containers from before this time belong to a swarm that the node has left.
         var erasedAt = Timestamp.zero
+        var clock = SteadyClock()
     }
 
     private let dataDirectory: String
@@ -92,9 +93,15 @@ package final class LogArchive: Sendable {
 
     /// Deletes what exceeds the limits, or belongs to a former swarm. It blocks on the disk.
     package func prune() {
-        let (all, erasedAt) = (logs, state.withLock { $0.erasedAt })
-        for log in all where log.createdAt < erasedAt { delete(log.container) }
-        for log in limits.excess(of: logs, free: freeBytes, now: LogForwarders.now) { delete(log.container) }
+        let (now, erasedAt, clock): (Timestamp, Timestamp, SteadyClock) = state.withLock { state in
+            let now: Timestamp = LogForwarders.now
+            state.clock.read(now, at: Instant(nanoseconds: LeaseGuard.nanoseconds(on: CLOCK_MONOTONIC)))
+            // By a clock that was ahead, it would cover the next swarm's tasks too.
+            state.erasedAt = min(state.erasedAt, now)
+            return (now, state.erasedAt, state.clock)
+        }
+        for log in logs where log.createdAt < erasedAt { delete(log.container) }
+        for log in limits.excess(of: logs, free: freeBytes, now: now, clock: clock) { delete(log.container) }
     }
 
     /// Marks the logs of all tasks so far for the next ``prune()``, also those that are still to be removed.

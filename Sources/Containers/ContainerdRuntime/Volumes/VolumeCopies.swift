@@ -67,7 +67,7 @@ package struct VolumeCopies: Sendable {
     package func labels(of name: String) -> [String: String] { volumes.info(name)?.labels ?? [:] }
 
     /// Everything but the steps and the external names.
-    package func report(at now: Timestamp) throws(SwarmError) -> VolumeReport {
+    package func report(at now: Timestamp, clock: SteadyClock = SteadyClock()) throws(SwarmError) -> VolumeReport {
         var report = VolumeReport()
         // A listing that fails must not read as "all volumes are gone".
         for name in try Directory.names(in: volumes.directory) {
@@ -79,9 +79,15 @@ package struct VolumeCopies: Sendable {
         report.staged = list(root + "/incoming")
         for name in list(root + "/removed") { report.removed[name] = state(of: name).removed ?? "" }
         let moved: [VolumeInventory.OldCopy] = oldCopies().filter { $0.expiresAt != nil }
-        report.expired = Set(moved.filter { $0.expiresAt ?? now <= now }.map(\.name)).sorted()
+        report.expired = Set(moved.filter { Self.hasExpired($0, at: now, clock) }.map(\.name)).sorted()
         report.moved = moved.isEmpty ? nil : Set(moved.map(\.name)).sorted()
         return report
+    }
+
+    /// Whether a copy that a move has left behind was kept for long enough.
+    package static func hasExpired(_ copy: VolumeInventory.OldCopy, at now: Timestamp, _ clock: SteadyClock) -> Bool {
+        guard let end = copy.expiresAt else { return false }
+        return clock.start(of: movedCopyLifetime, dated: end + (.zero - movedCopyLifetime)) + movedCopyLifetime <= now
     }
 
     /// The named volumes, or else all that have a marker.

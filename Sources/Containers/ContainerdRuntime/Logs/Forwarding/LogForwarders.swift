@@ -70,7 +70,10 @@ final class LogForwarders: Sendable {
             forwarder.file.finish()
             let removed = entries.compactMap { id, entry in entry.removal.map { (id: id, removal: $0) } }
             var bytes = 0
-            for (rank, entry) in removed.sorted(by: { $0.removal.time > $1.removal.time }).enumerated() {
+            // A date in the future is from before the clock was set back.
+            let now: Timestamp = Self.now
+            func date(_ time: Timestamp) -> Timestamp { time > now ? .zero : time }
+            for (rank, entry) in removed.sorted(by: { date($0.removal.time) > date($1.removal.time) }).enumerated() {
                 bytes += entry.removal.bytes
                 // The newest always gets its chance, whatever its size.
                 if rank >= limits.buffers || (rank > 0 && bytes > limits.bytes) { discard(entry.id, from: &entries) }

@@ -18,6 +18,7 @@ actor LocalVolumeKeeper {
     private var external: [String: Bool] = [:]
     /// The manager's last answer.
     private var orders = VolumeOrders()
+    private var clock = SteadyClock()
     private var isEmptyingTrash: Bool = false
     /// At first, an earlier daemon may have left some.
     private var hasTrash: Bool = true
@@ -53,7 +54,8 @@ actor LocalVolumeKeeper {
     }
 
     func report() throws(SwarmError) -> VolumeReport {
-        var report: VolumeReport = try copies.report(at: context.clock.timestamp())
+        let now: Timestamp = readClock()
+        var report: VolumeReport = try copies.report(at: now, clock: clock)
         report.external = external.keys.sorted()
         if external.values.contains(true) { report.shared = external.filter(\.value).keys.sorted() }
         return report
@@ -63,7 +65,7 @@ actor LocalVolumeKeeper {
     ///
     /// Returns whether the next report differs.
     func follow(_ orders: VolumeOrders, after report: VolumeReport, busy: Set<ObjectID>) async -> Bool {
-        let now: Timestamp = context.clock.timestamp()
+        let now: Timestamp = readClock()
         self.orders = orders
         for claim in orders.unconfirmed {
             let isAdoptable: Bool = claim.origin == .existing && copies.state(of: claim.name).exists
@@ -78,9 +80,8 @@ actor LocalVolumeKeeper {
             }
         }
         for copy in orders.deletable.isEmpty ? [] : copies.oldCopies() where orders.deletable.contains(copy.name) {
-            guard let end = copy.expiresAt, end <= now, !orders.jobs.contains(where: { $0.reads(copy) }) else {
-                continue
-            }
+            guard VolumeCopies.hasExpired(copy, at: now, clock), !orders.jobs.contains(where: { $0.reads(copy) })
+            else { continue }
             attempt(copy.name) { () throws(SwarmError) in try copies.discardOldCopy(copy) }
         }
         for name in orders.forgotten where copies.state(of: name).removed ?? "" == report.removed[name] {
@@ -122,6 +123,12 @@ actor LocalVolumeKeeper {
                 "an old copy (`swarmctl volume discard --copy \(copy.id) \(volume)`)", at: copy.path,
                 remove: isExpendable(copy) ? remove : nil)
         }
+    }
+
+    private func readClock() -> Timestamp {
+        let now: Timestamp = context.clock.timestamp()
+        clock.read(now, at: context.clock.now())
+        return now
     }
 
     private func isExpendable(_ copy: VolumeInventory.OldCopy) -> Bool {
