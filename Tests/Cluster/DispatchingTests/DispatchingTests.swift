@@ -236,11 +236,6 @@ import Testing
         agent = AgentSession(nodeID: "w1", epoch: 0, seed: 2)
         deliver(answer(deliver([.leader(Self.claim)])).messages.map(\.message))
         #expect(agent.removed == ["w2", "w9"])
-        // Once no certificate of it can be good any more, it is forgotten. The latest stay, since a clock can be ahead.
-        for number in 0..<Cluster.removedNodesKept { cluster.expel("x\(number)", at: Timestamp(nanoseconds: 1)) }
-        cluster.expel("w3", at: Timestamp(nanoseconds: 0) + .seconds(91 * 24 * 3600))
-        #expect(cluster.removedNodes?.keys.filter { $0.hasPrefix("w") } == ["w3"])
-        #expect(cluster.removedNodes?.count == Cluster.removedNodesKept + 1)
     }
 
     @Test mutating func `a node that was removed believes it only after a while`() {

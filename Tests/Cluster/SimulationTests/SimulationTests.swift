@@ -326,7 +326,7 @@ import Testing
     }
 
     @Test(arguments: [-7200, 7200, 365 * 86_400, -1_700_000_000] as [Int64])
-    func `clocks that jump by hours or years, and back, restart nothing and keep nothing waiting`(seconds: Int64) throws {
+    func `clocks that jump far, and back, restart nothing and keep nothing waiting`(seconds: Int64) throws {
         var world = try quiet()
         let before = world.runningContainers(except: -1)
         let leader = try #require(world.leader)

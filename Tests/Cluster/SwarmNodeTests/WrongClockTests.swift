@@ -77,6 +77,15 @@ import Testing
         #expect(backup.startedAt < backup.endedAt && store.volumes["data"]?.backups == [backup])
     }
 
+    @Test func `a removed node is forgotten after its certificate's end, unless it is among the latest`() {
+        var cluster = Cluster(id: "c")
+        cluster.expel("first", at: Timestamp(nanoseconds: 0))
+        for number in 0..<Cluster.removedNodesKept { cluster.expel("n\(number)", at: Timestamp(nanoseconds: 1)) }
+        #expect(cluster.removedNodes?["first"] != nil)
+        cluster.expel("last", at: Timestamp(nanoseconds: 0) + .seconds(91 * 86_400))
+        #expect(cluster.removedNodes?["first"] == nil && cluster.removedNodes?.count == Cluster.removedNodesKept + 1)
+    }
+
     @Test func `a jump ahead gives a waiting update its whole deadline again`() throws {
         var node = NodeHarness()
         node.start()
