@@ -145,6 +145,8 @@ package struct ContainerRequest: Sendable, Equatable {
     package var hosts: [String] = []
     /// The full text of /etc/resolv.conf; nil keeps the host's.
     package var resolvConf: String?
+    /// The container whose /etc/resolv.conf a task's container has in place of ``resolvConf``, with later changes.
+    package var resolverOwner: String?
     /// Contents of secrets and configs by path in the container.
     package var files: [ContainerFile] = []
     /// `NAME=VALUE` for the container's processes alone: no inspection shows these.

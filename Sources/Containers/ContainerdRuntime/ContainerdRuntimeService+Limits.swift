@@ -59,6 +59,16 @@ extension ContainerdRuntimeService {
         try changeRecord(of: request.id) { $0.takeLimits(of: request) }
     }
 
+    func storedSpecification(of id: String) async throws(SwarmError) -> OCISpecification {
+        let found = try await containerd("Containers.Get") {
+            try await client.containers.get(.with { $0.id = id }, options: ContainerdClient.quick).container
+        }
+        guard let decoded = try? JSONDecoder().decode(OCISpecification.self, from: found.spec.value) else {
+            throw SwarmError(.internal, "failed to read containerd's record of container \(id)")
+        }
+        return decoded
+    }
+
     /// Changes containerd's record, and returns its new content.
     @discardableResult
     func changeSpecification(
@@ -67,20 +77,14 @@ extension ContainerdRuntimeService {
         // Two changes at once would lose one of them.
         while !changingSpecifications.insert(id).inserted { try await Self.awaitTurn() }
         defer { changingSpecifications.remove(id) }
-        let found = try await containerd("Containers.Get") {
-            try await client.containers.get(.with { $0.id = id }, options: ContainerdClient.quick).container
-        }
-        let decoded = try? JSONDecoder().decode(OCISpecification.self, from: found.spec.value)
-        guard var specification = decoded else {
-            throw SwarmError(.internal, "failed to read containerd's record of container \(id)")
-        }
+        var specification = try await storedSpecification(of: id)
         try change(&specification)
         let bytes = try ImageService.encode(specification)
         try await containerd("Containers.Update") {
             _ = try await client.containers.update(
                 .with {
                     $0.container.id = id
-                    $0.container.spec.typeURL = found.spec.typeURL
+                    $0.container.spec.typeURL = "types.containerd.io/opencontainers/runtime-spec/1/Spec"
                     $0.container.spec.value = Data(bytes)
                     $0.updateMask.paths = ["spec"]
                 }, options: ContainerdClient.quick)

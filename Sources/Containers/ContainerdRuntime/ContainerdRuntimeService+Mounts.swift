@@ -51,7 +51,9 @@ extension ContainerdRuntimeService {
                         destination: ContainerPath.normalized(file.path), type: "bind", source: source,
                         options: ["rbind", "rprivate", "ro"])))
         }
-        return mounts
+        guard let shared = SharedNetworkFiles(request) else { return mounts }
+        let lent: [OCISpecification.Mount] = try await storedSpecification(of: shared.owner).mounts
+        return mounts + shared.mounts(from: lent, in: directory(of: shared.owner), beside: mounts)
     }
 
     private func bindMount(_ mount: Mount, _ target: String, grant: APIGrant?) throws(SwarmError) -> ResolvedMount {

@@ -32,9 +32,9 @@ struct SidecarKeyTests {
 
     @Test(arguments: [
         ("ports: ['80:80']", "ports"), ("networks: [n]", "networks"), ("deploy: {replicas: 2}", "replicas"),
-        ("deploy: {mode: global}", "mode"), ("deploy: {endpoint_mode: dnsrr}", "endpoint mode"),
+        ("deploy: {mode: global}", "mode"), ("deploy: {mode: replicated-job}", "mode"), ("scale: 2", "replicas"),
     ])
-    func `own keys are refused, but only warn beside network_mode`(keys: String, word: String) throws {
+    func `own keys are refused, unless it is deployed as an ordinary service`(keys: String, word: String) throws {
         let message = refusal(file("\(Self.option), \(keys)"))
         #expect(message.hasPrefix("stack.yml:4:") && message.contains(word))
         let stack = try specs(file("\(Self.mode), \(keys)"))
@@ -42,6 +42,45 @@ struct SidecarKeyTests {
         let state = Revision(1, of: try specs(file(Self.mode))).state
         let errors = CreationCheck.errors(stack, StackPlan(stack, over: state), over: state)
         #expect(errors.count == 1 && errors[0].contains("is deployed as a sidecar"))
+        #expect(refusals(stack, over: StackState()).first?.contains("would start outside") == true)
+        #expect(refusals(stack, over: Revision(1, of: try specs(file(keys))).state).isEmpty)
+    }
+
+    private func refusals(_ stack: StackSpecs, over state: StackState) -> [String] {
+        CreationCheck.errors(stack, StackPlan(stack, over: state), over: state)
+    }
+
+    @Test(arguments: [
+        ("deploy: {replicas: 1}", 0), ("scale: 1", 0), ("deploy: {mode: replicated, replicas: 0}", 0),
+        ("deploy: {endpoint_mode: vip, restart_policy: {condition: any}}", 0), ("deploy: {endpoint_mode: dnsrr}", 1),
+        ("deploy: {placement: {max_replicas_per_node: 1, preferences: [{spread: node.labels.a}]}}", 2), (option, 0),
+    ])
+    func `usual settings leave a service in the network`(keys: String, warnings: Int) throws {
+        let stack = try specs(file("\(Self.mode), \(keys)"))
+        let app: ServiceSpec = stack.services[0].spec
+        #expect(app.options.sidecarOf == "vpn" && app.options.sidecarIndependent && app.attachments.isEmpty)
+        #expect(app.isStoppedSidecar == keys.contains("replicas: 0") && stack.warnings.count == warnings)
+        #expect(refusals(stack, over: StackState()).isEmpty)
+    }
+
+    @Test(
+        arguments: [
+            ("'container:gate'", "container_name: gate", "b"), ("'service:b'", mode, "vpn"),
+            ("'container:elsewhere'", "", nil), ("'service:missing'", "", nil),
+            ("'service:b'", "network_mode: 'service:app'", nil), ("'service:b'", "network_mode: none", nil),
+        ] as [(String, String, String?)])
+    func `any form of the key joins the network or is refused`(value: String, other: String, partner: String?) throws {
+        let stack = try specs(file("network_mode: \(value)", others: "b: {image: x, \(other)}"))
+        #expect(stack.services[0].spec.options.sidecarOf == partner)
+        #expect(refusals(stack, over: StackState()).isEmpty == (partner != nil))
+    }
+
+    @Test func `a rollback to before the switch warns`() throws {
+        let state = Revision(2, of: try specs(file(Self.mode))).state
+        for (before, words) in [("", "leaves the network of vpn"), (Self.option, "stops sharing the DNS resolver")] {
+            let lines = CreationCheck.warnings(Revision(1, of: try specs(file(before))).specs, over: state)
+            #expect(lines.count == 1 && lines[0].contains(words))
+        }
     }
 
     @Test(arguments: [
@@ -54,12 +93,13 @@ struct SidecarKeyTests {
     }
 
     @Test func `a deployed service stays what it is`() throws {
-        for before in ["", Self.mode] {
+        let cases: [(String, StackPlan.Action?)] = [("", .replace), (Self.option, .update), (Self.mode, nil)]
+        for (before, action) in cases {
             let state = Revision(1, of: try specs(file(before))).state
             var stack = try specs(file(Self.mode))
-            #expect(StackPlan(stack, over: state).changes.first?.action == (before.isEmpty ? .replace : nil))
+            #expect(StackPlan(stack, over: state).changes.first?.action == action)
             let warnings = stack.keepBehavior(of: state.services.map(\.spec))
-            #expect(warnings.count == (before.isEmpty ? 1 : 0))
+            #expect(warnings.count { $0.message.contains("--apply-all-keys") } == (action == nil ? 0 : 1))
             #expect(StackPlan(stack, over: state, prune: .everything).changes.isEmpty)
         }
     }

@@ -110,7 +110,7 @@ import Testing
         "credential_spec": "it is for Windows containers", "isolation": "it is for Windows containers",
         "networks.NAME.driver_opts": "attachments have no options",
         "privileged": "it grants privileges; use x-swarmd: {container: {privileged: true}}",
-        "network_mode": "all but `none` and `service:NAME`; name a network in networks instead",
+        "network_mode": "all but `none`, `service:NAME` and `container:NAME`; name a network in networks instead",
         "security_opt": "all but `no-new-privileges`; the task has the default seccomp and AppArmor profiles",
         "volumes[].consistency": "it is for Docker Desktop", "volumes[].image": "image mounts are not supported",
         "ipam.options": "the address allocator has no options",

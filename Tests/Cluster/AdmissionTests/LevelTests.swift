@@ -180,7 +180,7 @@ import Testing
                 "api.role", "api.scrape-port", "api.stacks", "container.cdi-devices", "container.devices",
                 "container.identity", "container.privileged", "container.runtime", "container.secret-env",
                 "container.shm-size", "external.addresses", "identity.audience", "identity.short-name", "run.of",
-                "sidecar.of", "sidecar.order",
+                "sidecar.independent", "sidecar.of", "sidecar.order",
             ])
     }
 }

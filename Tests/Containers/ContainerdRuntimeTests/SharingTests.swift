@@ -76,6 +76,20 @@ import Testing
         }
     }
 
+    @Test func `a joined container sees the resolver that the owner writes`() async throws {
+        try await withRuntime { runtime, _ in
+            let donor = Self.container("echo nameserver 10.2.0.1 >/etc/resolv.conf; exec sleep 1000") { _ in }
+            var guest = Self.container("timeout 60 sh -c 'until grep 10.2.0.1 /etc/resolv.conf; do sleep .1; done'") {
+                _ in
+            }
+            guest.network = .namespace(path: "/run/nobody/has/made/it")
+            guest.standalone?.networkMode = "container:" + donor.id
+            try await runtime.create(donor)
+            _ = try await runtime.start(donor.id)
+            #expect(try await Self.output(guest, runtime) == "nameserver 10.2.0.1")
+        }
+    }
+
     @Test func `a container that does not share its memory is not joined`() async throws {
         try await withRuntime { runtime, _ in
             let donor = Self.container("exec sleep 1000") { _ in }

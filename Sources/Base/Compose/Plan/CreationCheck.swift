@@ -28,25 +28,19 @@ package enum CreationCheck {
                 result.append("service \(spec.name): \(error.message)")
             }
         }
-        for service in specs.services {
-            guard let obstacle = service.sidecarObstacle,
-                state.services.contains(where: { $0.spec.name == service.spec.name && $0.spec.isSidecar })
-            else { continue }
-            result.append(
-                "\(obstacle). \(service.spec.name) is deployed as a sidecar; to end that, remove network_mode")
-        }
+        result += SidecarTransition.errors(specs, over: state)
         result += PortHandover.errors(plan, over: state)
         return result + PlacementValidation.errors(of: specs.services.map(\.spec), over: state.services.map(\.spec))
     }
 
     /// One line for each network and volume that stays other than the files say, and for each running service that
-    /// enters or leaves the mesh.
+    /// enters or leaves the mesh, or leaves its partner's network.
     package static func warnings(
         _ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()
     ) -> [String] {
         UnappliedEdits.networks(specs, over: state)
             + UnappliedEdits.volumes(of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
-            + MeshTransition.warnings(specs, over: state)
+            + MeshTransition.warnings(specs, over: state) + SidecarTransition.warnings(specs, over: state)
     }
 
     private static func problems(of spec: NetworkSpec, beside others: [NetworkSpec]) -> [String] {

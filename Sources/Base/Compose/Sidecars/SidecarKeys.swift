@@ -6,7 +6,7 @@ struct SidecarKeys {
         ("ports", "has no ports of its own; publish them on"), ("networks", "has no networks of its own; give them to"),
         ("scale", counted), ("deploy.replicas", counted), ("deploy.mode", counted),
     ]
-    private static let counted: String = "has no replicas or mode of its own; it has one task for each task of"
+    private static let counted: String = "has its partner's replicas and mode; remove this key, or set the same on"
 
     private let document: Value
     private var services: [String: Value] = [:]
@@ -24,16 +24,26 @@ struct SidecarKeys {
         for entry in entries { services[entry.key] = entry.value }
         for (key, name) in partners where services[name] == nil {
             let own: Value.Entry? = entries.first { entry in
-                stack.map { name == "\($0)_\(entry.key)" } ?? name.hasSuffix("_" + entry.key)
+                if let container = entry.value["container_name"]?.string, name == "container:" + container {
+                    return true
+                }
+                return stack.map { name == "\($0)_\(entry.key)" } ?? name.hasSuffix("_" + entry.key)
             }
             partners[key] = own?.key ?? name
         }
+        // To join the network of a service that has joined another's is to join that one.
+        let named: [String: String] = partners
+        for key in named.keys where services[key]?.option("sidecar.of") == nil {
+            let chain: [String] = Array(sequence(first: key) { named[$0] }.prefix(SidecarRules.maximumCount + 1))
+            if let last = chain.last, named[last] == nil { partners[key] = last }
+        }
     }
 
-    /// The `NAME` of `network_mode: service:NAME`.
+    /// The `NAME` of `network_mode: service:NAME`, or all of `container:NAME`.
     static func networkOwner(of service: Value) -> String? {
-        guard let mode = service["network_mode"]?.string, mode.hasPrefix("service:") else { return nil }
-        return String(mode.dropFirst("service:".count).drop { $0 == " " })
+        guard let mode = service["network_mode"]?.string else { return nil }
+        if mode.hasPrefix("container:") { return mode }
+        return mode.hasPrefix("service:") ? String(mode.dropFirst("service:".count).drop { $0 == " " }) : nil
     }
 
     /// For the services that have `sidecar.of`.
@@ -51,7 +61,8 @@ struct SidecarKeys {
     func warning(for key: String, _ obstacle: Diagnostic) -> Diagnostic {
         Diagnostic(
             .notASidecar, at: services[key]?["network_mode"]?.position, path: "services.\(key).network_mode",
-            "has no effect: \(key) keeps a network of its own, because \(obstacle.message)")
+            "cannot be applied, because \(obstacle.message). A new service is refused. A deployed one keeps its own "
+                + "network until you correct that and deploy once with --apply-all-keys")
     }
 
     func error(for key: String, _ message: String) -> Diagnostic {
@@ -68,12 +79,21 @@ struct SidecarKeys {
             let parent: Value? = path.hasPrefix("deploy.") ? service["deploy"] : service
             let last: String = String(path.trimmingPrefix("deploy."))
             guard let value = parent?[last], value.list?.isEmpty != true, value.entries?.isEmpty != true,
-                value.string != "replicated"
+                !Self.agrees(value, at: last, with: services[partner])
             else { return nil }
             return Diagnostic(
                 .error, at: parent?.keyPosition(last), path: "services.\(key).\(path)", "a sidecar \(reason) \(partner)"
             )
         }
+    }
+
+    /// Whether a mode or a count only says what follows from the partner anyway, or stops the sidecar.
+    private static func agrees(_ value: Value, at key: String, with partner: Value?) -> Bool {
+        let isGlobal: Bool = partner?["deploy"]?["mode"]?.string == "global"
+        if key == "mode" { return ["", "replicated"].contains(value.string) || value.string == "global" && isGlobal }
+        guard let count = value.integer else { return false }
+        let theirs: Int128 = (partner?["deploy"]?["replicas"] ?? partner?["scale"])?.integer ?? 1
+        return count == 0 || !isGlobal && (count == theirs || theirs == 0)
     }
 
     private func problem(of key: String, with partner: String) -> String? {

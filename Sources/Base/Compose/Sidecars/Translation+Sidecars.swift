@@ -1,31 +1,53 @@
 import SwarmModel
 
 extension Translation {
-    /// Makes a sidecar of a service that asks for it. Returns the setting if only `network_mode` asks.
-    mutating func pair(_ service: inout StackService, _ value: Value) -> AddedSetting? {
+    /// Makes a sidecar of a service that asks for it. Returns the settings for which only `network_mode` asks.
+    mutating func pair(_ service: inout StackService, _ value: Value) -> [AddedSetting] {
         let key: String = service.key
-        guard let partner = sidecars.partners[key] else { return nil }
-        let setting: AddedSetting = AddedSetting(
-            change: .sidecar(of: partner), path: "services.\(key).network_mode",
-            position: value["network_mode"]?.position ?? value.position)
+        guard let partner = sidecars.partners[key] else { return [] }
+        var changes: [AddedSetting.Change] = [.sidecar(of: partner)]
+        if !isDocker, value["network_mode"] != nil, service.spec.labels?[SidecarRules.independentLabel] == nil,
+            service.spec.options.sidecarOrder == .after
+        {
+            changes.append(.independence(of: partner))
+        }
+        let settings: [AddedSetting] = changes.map {
+            AddedSetting(
+                change: $0, path: "services.\(key).network_mode",
+                position: value["network_mode"]?.position ?? value.position)
+        }
         var paired: ServiceSpec = service.spec
-        setting.apply(to: &paired)
+        for setting in settings { setting.apply(to: &paired) }
         var obstacles: [Diagnostic] = sidecars.obstacles(to: key)
         if obstacles.isEmpty, let problem = OptionValidation.problem(of: paired, replacing: nil) {
             obstacles = [sidecars.error(for: key, problem)]
         }
         if obstacles.isEmpty, !isDocker, !paired.isMeshProxy {
             noteOrder(of: key, paired.options.sidecarOrder, partner)
+            noteDroppedKeys(of: key, value, partner)
         }
         if service.spec.isSidecar {
             findings.add(obstacles)
-            service.spec = paired
-            return nil
+            settings[0].apply(to: &service.spec)
+            return Array(settings.dropFirst())
         }
         service.sidecarObstacle = isDocker ? sidecars.error(for: key, "--strict ignores this key") : obstacles.first
-        guard let obstacle = service.sidecarObstacle else { return setting }
+        guard let obstacle = service.sidecarObstacle else { return settings }
+        service.mustJoinNetwork = !isDocker
         if !isDocker { findings.add(sidecars.warning(for: key, obstacle)) }
-        return nil
+        return []
+    }
+
+    private mutating func noteDroppedKeys(of key: String, _ service: Value, _ partner: String) {
+        for path in ["endpoint_mode", "placement.preferences", "placement.max_replicas_per_node"] {
+            let found: Value? = path.split(separator: ".").reduce(service["deploy"]) { $0?[String($1)] }
+            guard let found, found.string?.lowercased() != "vip", found.list?.isEmpty != true, found.integer != 0 else {
+                continue
+            }
+            findings.warn(
+                .ignoredKey(path, .minor), at: found.position, path: "services.\(key).deploy.\(path)",
+                "has no effect in the network of \(partner); set it on that service")
+        }
     }
 
     /// Warns of a `depends_on` between the two that contradicts their order.

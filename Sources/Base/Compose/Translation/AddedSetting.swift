@@ -12,6 +12,8 @@ struct AddedSetting: Sendable, Equatable {
         case cpuLimit(Int64)
         case noNetwork
         case sidecar(of: String)
+        /// Release 0.4 made a sidecar that its partner depends on.
+        case independence(of: String)
         case recursion(target: String?, mode: String)
         case volumeLabels(target: String?, [String: String])
     }
@@ -33,6 +35,9 @@ struct AddedSetting: Sendable, Equatable {
         case .noNewPrivileges: return container?.privileges?.noNewPrivileges == true
         case .cpuLimit: return old.taskTemplate.resources?.limits?.nanoCPUs ?? 0 != 0
         case .sidecar: return old.isSidecar
+        case .independence(let partner):
+            // With another partner, it is created anew.
+            return old.labels?[SidecarRules.independentLabel] != nil || old.labels?[SidecarRules.label] != partner
         case .noNetwork: return old.attachments.contains { $0.target == "none" }
         case .recursion(let target, _):
             guard let mount = container?.mounts?.first(where: { $0.target == target }) else { return true }
@@ -61,8 +66,18 @@ struct AddedSetting: Sendable, Equatable {
             limits.nanoCPUs = nanoCPUs
             spec.taskTemplate.resources?.limits = limits
         case .sidecar(let partner):
+            // Beside `sidecar.of`, these are refused.
+            if !spec.isSidecar {
+                if !spec.isVirtualIP { spec.endpointSpec?.mode = nil }
+                if spec.taskTemplate.maxReplicasPerNode > 0 { spec.taskTemplate.placement?.maxReplicas = nil }
+                if spec.taskTemplate.placement?.preferences?.isEmpty == false {
+                    spec.taskTemplate.placement?.preferences = nil
+                }
+            }
+            if !spec.isJob, spec.mode.replicated?.replicas != 0 { spec.mode = ServiceMode(replicated: .init()) }
             spec.labels?[SidecarRules.label] = partner
             spec.taskTemplate.networks = nil
+        case .independence: if spec.isSidecar { spec.labels?[SidecarRules.independentLabel] = "true" }
         case .noNetwork: spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "none")]
         case .recursion(let target, let mode):
             editMount(target) {
@@ -86,6 +101,7 @@ struct AddedSetting: Sendable, Equatable {
         case .noNewPrivileges: .notApplied("security_opt", .unprotected)
         case .cpuLimit: .notApplied("cpu_quota", .minor)
         case .noNetwork, .sidecar: .notApplied("network_mode", .unprotected)
+        case .independence: .notApplied("sidecar.independent", .unprotected)
         case .recursion: .notApplied("recursive", .unprotected)
         case .volumeLabels: .notApplied("labels", .minor)
         }
@@ -94,7 +110,14 @@ struct AddedSetting: Sendable, Equatable {
     fileprivate func warning(for service: String) -> Diagnostic {
         var (effect, other): (String, String) = ("is not applied", "")
         if case .option(let key, _) = change { other = ", or set \(key) in x-swarmd" }
-        if case .sidecar = change { (effect, other) = ("has no effect", ", which removes it and creates a sidecar") }
+        if case .sidecar(let partner) = change {
+            effect = "has no effect, so the traffic does not pass through \(partner)"
+            other = ", or set sidecar.of in x-swarmd. Either removes it and creates a sidecar"
+        }
+        if case .independence(let partner) = change {
+            effect = "does not share the DNS resolver of \(partner), and a failure takes \(partner) out of traffic"
+            other = ", or set sidecar.independent in x-swarmd. The value false keeps it as it is"
+        }
         if case .address(let item) = change {
             effect = "the port stays open beyond \(item.host)"
             other = ", or add x-swarmd: {publish: {address-by-port: \"\(item)\"}}"

@@ -24,11 +24,11 @@ extension Translation {
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
         service.namesPlatform = spec.taskTemplate.placement?.platforms != nil
-        let pairing: AddedSetting? = pair(&service, value)
+        let pairing: [AddedSetting] = pair(&service, value)
         guard !isDocker else { return service }
         let keys = AddedKeys(entry, spec)
         findings.add(keys.warnings)
-        service.added = keys.settings + (pairing.map { [$0] } ?? [])
+        service.added = keys.settings + pairing
         service.specWithoutAdded = service.added.isEmpty ? nil : service.spec
         for setting in service.added { setting.apply(to: &service.spec) }
         return service

@@ -424,6 +424,10 @@ package struct ServiceOptionTable: Sendable {
         "sidecar.order", .choice(), default: .after, since: .mesh, scope: .version, replacesTasks: true,
         help: "Whether the sidecar starts first and stops last, or starts after its partner and stops before it")
 
+    package let sidecarIndependent = ServiceOption<Bool>(
+        "sidecar.independent", .bool, default: false, since: .safeguards, scope: .version, replacesTasks: true,
+        help: "The partner starts and serves without this sidecar, which shares the partner's /etc/resolv.conf")
+
     package let containerShmSize = ServiceOption(
         "container.shm-size", .bytes, default: 64 << 20, since: .extensions, scope: .version, replacesTasks: true,
         help: "Size of /dev/shm")

@@ -1,6 +1,6 @@
 import SwarmCore
 
-/// What a task knows of a sidecar without which it neither starts nor serves.
+/// What a task knows of one of its sidecars.
 package struct SidecarNeed: Sendable, Hashable, Codable {
     package var serviceID: ObjectID
     package var name: String
@@ -13,11 +13,16 @@ package struct SidecarNeed: Sendable, Hashable, Codable {
     package var hasLocalVolume: Bool
     /// For a job's task that has not started: the sidecar has failed, and is not restarted.
     package var hasFailed: Bool?
+    /// Unless this is set, the task neither starts nor serves without the sidecar.
+    package var isIndependent: Bool?
 
     package init(_ sidecar: Service) {
         let template: TaskSpec = sidecar.spec.taskTemplate
         (serviceID, name) = (sidecar.id, sidecar.spec.name)
-        (room, constraints) = (template.resources?.reservations, template.placement?.constraints)
+        isIndependent = sidecar.spec.options.sidecarIndependent ? true : nil
+        if !sidecar.spec.isStoppedSidecar {
+            (room, constraints) = (template.resources?.reservations, template.placement?.constraints)
+        }
         let grace: Int64 = template.containerSpec?.effectiveStopGracePeriod.wholeNanoseconds ?? 0
         stopTime = grace.saturatingSubtract(sidecar.spec.options.drainPreStop == nil ? 0 : -max(grace, 0))
         writesStorage = !sidecar.spec.writableStorage.isEmpty
@@ -26,7 +31,7 @@ package struct SidecarNeed: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case serviceID = "ServiceID", name = "Name", room = "Room", constraints = "Constraints"
-        case hasFailed = "Failed"
+        case hasFailed = "Failed", isIndependent = "Independent"
         case stopTime = "StopTime", writesStorage = "WritesStorage", hasLocalVolume = "HasLocalVolume"
     }
 }
@@ -52,5 +57,8 @@ extension SwarmTask {
             && SidecarRules.hasOwnNamespace(spec.networks ?? [])
     }
 
-    package func needsSidecar(_ service: ObjectID?) -> Bool { sidecars?.contains { $0.serviceID == service } == true }
+    /// The sidecars without which the task neither starts nor serves.
+    package var neededSidecars: [SidecarNeed] { sidecars?.filter { $0.isIndependent != true } ?? [] }
+
+    package func needsSidecar(_ service: ObjectID?) -> Bool { neededSidecars.contains { $0.serviceID == service } }
 }

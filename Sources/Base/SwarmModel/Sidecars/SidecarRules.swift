@@ -1,6 +1,7 @@
 /// The rules for sidecars that need nothing but specs.
 package enum SidecarRules {
     package static let label: String = ServiceOptionTable.prefix + "sidecar.of"
+    package static let independentLabel: String = ServiceOptionTable.prefix + "sidecar.independent"
     /// On a service that cannot work without the sidecar that it names, such as its proxy in the mesh.
     package static let requiredLabel: String = "swarmd.sidecar.required"
     /// Of one service.
@@ -13,8 +14,8 @@ package enum SidecarRules {
     /// One reason for each problem, with its remedy.
     package static func problems(of spec: ServiceSpec) -> [String] {
         guard let partner = spec.options.sidecarOf else {
-            let order: String = ServiceOptionTable.prefix + "sidecar.order"
-            return spec.labels?[order] == nil ? [] : ["\(order) applies only to a sidecar: set sidecar.of too"]
+            return [ServiceOptionTable.prefix + "sidecar.order", independentLabel].filter { spec.labels?[$0] != nil }
+                .map { "\($0) applies only to a sidecar: set sidecar.of too" }
         }
         guard (try? NameRule.checkService(partner)) != nil else {
             return ["\(label) must be the name of a service of the same stack, such as web"]
@@ -30,7 +31,7 @@ package enum SidecarRules {
             (!spec.attachments.isEmpty, "networks", shares),
             (!spec.isVirtualIP, "an endpoint mode", shares),
             (spec.isJob || spec.isGlobal, "a mode", follows),
-            (spec.mode.replicated?.replicas ?? 1 != 1, "replicas", follows),
+            (spec.mode.replicated?.replicas ?? 1 > 1, "replicas", follows),
             (isSpread, "placement preferences or limits", follows),
         ]
         for row in spec.options.differingRows(from: ServiceOptions(labels: nil)) {
@@ -38,6 +39,12 @@ package enum SidecarRules {
         }
         var found: [String] = conflicts.filter(\.applies).map {
             "a sidecar cannot have \($0.setting) of its own: it \($0.reason) \(partner). Set that on \(partner)"
+        }
+        if spec.isStoppedSidecar, !spec.options.sidecarIndependent {
+            found.append("a sidecar cannot have 0 replicas while \(partner) needs it: set sidecar.independent")
+        }
+        if spec.options.sidecarIndependent, spec.options.sidecarOrder == .first {
+            found.append("an independent sidecar cannot start first: \(partner) does not wait for it. Remove either")
         }
         if SwarmTask(id: "", spec: template, serviceLabels: spec.labels).reservesDevices {
             found.append("a sidecar can reserve only CPU and memory: give it a device with container.devices")
@@ -63,6 +70,9 @@ extension ServiceSpec {
     package static let meshProxyLabel: String = "swarmd.mesh.proxy"
 
     package var isSidecar: Bool { labels?[SidecarRules.label] != nil }
+
+    /// Whether it is a sidecar that is scaled to 0, and so has no task beside any of its partner's.
+    package var isStoppedSidecar: Bool { mode.replicated?.replicas == 0 && isSidecar }
 
     /// The full names that `sidecar.of` can mean, in lower case. The first that exists in the stack counts.
     package var partnerNames: [String] {

@@ -20,6 +20,9 @@ extension Workspace {
             if !isKept {
                 if task.isReplacing { endReplacement(by: task, as: .cancelled) }
                 requestStop(task, for: .partnerStopped, removing: partner?.desiredState ?? .remove == .remove)
+            } else if service.spec.isStoppedSidecar {
+                if task.isReplacing { endReplacement(by: task, as: .cancelled) }
+                requestStop(task, for: .scaleToZero, removing: true)
             } else if partner?.desiredState == .ready, task.isLive, !isCurrentVersion(task, of: service) {
                 // It has not started, so it needs no turn in the update.
                 requestStop(task, for: .superseded)
@@ -28,7 +31,8 @@ extension Workspace {
     }
 
     mutating func joinPartners(_ service: Service) {
-        guard let owner = store.partner(of: service.spec), !owner.spec.isSidecar else { return }
+        guard let owner = store.partner(of: service.spec), !owner.spec.isSidecar, !service.spec.isStoppedSidecar
+        else { return }
         let all: [SlotKey: Slot] = slots(of: service)
         for partner in store.tasks(ofService: owner.id) where partner.takesSidecars && isOpen(.partner(partner.id)) {
             if let slot = all[.partner(partner.id)],
@@ -53,7 +57,9 @@ extension Workspace {
 
     /// Whether the task is out of traffic for the update of a sidecar.
     func isReplacingSidecar(of task: SwarmTask) -> Bool {
-        store.sidecars(ofTask: task.id).contains { $0.isLive && $0.handoverAt != nil && $0.runningSince == nil }
+        store.sidecars(ofTask: task.id).contains {
+            $0.isLive && $0.handoverAt != nil && $0.runningSince == nil && !$0.options.sidecarIndependent
+        }
     }
 
     /// Whether the slot is that of a sidecar whose partner may not start yet.
@@ -92,6 +98,7 @@ extension Workspace {
         guard !isFinished, known != nil || isDue else { return nil }
         var need: SidecarNeed = offered
         need.room = known?.room
+        if known?.isIndependent == true, !isDue { need.isIndependent = true }
         // The room shrinks once no task of the sidecar needs it.
         let uses: [Resources?] = [offered.room] + own.filter { !$0.isStopped }.map(\.spec.resources?.reservations)
         for key in [\Resources.nanoCPUs, \Resources.memoryBytes] {

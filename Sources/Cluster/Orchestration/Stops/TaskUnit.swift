@@ -47,9 +47,9 @@ extension ObjectStore {
 
     /// Whether every sidecar that the task needs is serving.
     func hasSidecars(_ task: SwarmTask) -> Bool {
-        guard let needs = task.sidecars else { return true }
+        guard task.sidecars != nil else { return true }
         let serving: [SwarmTask] = sidecars(ofTask: task.id).filter(\.isServing)
-        return needs.allSatisfy { need in serving.contains { $0.serviceID == need.serviceID } }
+        return task.neededSidecars.allSatisfy { need in serving.contains { $0.serviceID == need.serviceID } }
     }
 }
 

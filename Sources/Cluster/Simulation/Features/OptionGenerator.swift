@@ -110,6 +110,7 @@ package struct OptionGenerator: Sendable {
         "identity.audience": .init("vault", needs: ["container.identity"]),
         "identity.short-name": .init("false", needs: ["container.identity"]),
         "sidecar.of": .init("OTHER"),
+        "sidecar.independent": .init("true"),
         "sidecar.order": .init("first", "after"),
         "peer.share": .init("west:20%"),
         "api.scrape-port": .init("9324", needs: ["api.role"]),

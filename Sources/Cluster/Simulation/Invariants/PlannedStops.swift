@@ -36,7 +36,7 @@ struct PlannedStops {
         guard Self.isWell(task), !isQuarantined(task), before.nodes[task.nodeID ?? ""]?.status.state != "down" else {
             return false
         }
-        return (task.sidecars ?? []).allSatisfy { need in
+        return task.neededSidecars.allSatisfy { need in
             before.sidecars(ofTask: task.id).contains { $0.serviceID == need.serviceID && Self.isWell($0) }
         }
     }

@@ -60,11 +60,12 @@ struct SidecarWorkload: Workload {
         for service in store.services.sorted where owns(service) {
             if service.updateStatus?.isInProgress == true { return "\(service.spec.name) is being updated" }
             let partners: [SwarmTask] = store.tasks(ofService: store.partner(of: service.spec)?.id ?? "").filter {
-                $0.takesSidecars && !$0.isStandby
+                $0.takesSidecars && !$0.isStandby && !service.spec.isStoppedSidecar
             }
             let own: [SwarmTask] = store.tasks(ofService: service.id).filter(\.isServing)
+            let isIndependent: Bool = service.spec.options.sidecarIndependent
             guard own.compactMap(\.partnerID).sorted() == partners.map(\.id),
-                partners.allSatisfy({ $0.status.isReady && $0.needsSidecar(service.id) })
+                partners.allSatisfy({ $0.status.isReady && $0.needsSidecar(service.id) != isIndependent })
             else { return "\(service.spec.name) serves beside \(own.count) of \(partners.map(\.containerName))" }
             if service.updateStatus?.isPaused != true, own.contains(where: { !$0.runsVersion(of: service.spec) }) {
                 return "\(service.spec.name) has an outdated task"
@@ -79,6 +80,10 @@ struct SidecarWorkload: Workload {
         (spec[option: "sidecar.of"], spec[option: "update.deadline"]) = (partner.name, "15s")
         for key in options where world.chance(600) {
             spec[option: key] = world.pick(OptionGenerator.all[key]?.values ?? [])
+        }
+        if spec.options.sidecarOrder == .after, world.chance(400) {
+            spec[option: "sidecar.independent"] = "true"
+            if world.chance(200) { spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: 0)) }
         }
         let behavior: SimulatedApplication.Behavior = world.chance(850) ? .good : world.pick([.missing, .crashing])
         let image: String = SimulatedApplication(version: "v\(world.steps)", behavior: behavior).image

@@ -63,7 +63,7 @@ extension ObjectStore {
     /// The replicas of a service, which for a sidecar follow from its partner.
     package func replicas(of spec: ServiceSpec) -> UInt64 {
         guard spec.isSidecar else { return spec.replicas }
-        guard let partner = partner(of: spec) else { return 0 }
+        guard !spec.isStoppedSidecar, let partner = partner(of: spec) else { return 0 }
         var (wanted, finished): (Set<String>, Set<String>) = ([], [])
         forEachTask(ofService: partner.id) { task in
             if task.desiredState <= .complete, !task.status.state.isTerminal { wanted.insert(task.displayName) }

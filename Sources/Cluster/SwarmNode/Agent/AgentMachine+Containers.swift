@@ -61,6 +61,9 @@ extension AgentMachine {
             let source: SwarmTask = hasOwn ? task : owner.task
             request.resolvConf = (source.spec.containerSpec?.dnsConfig ?? DNSConfig()).resolverFile(
                 isOnOverlay: !overlayAttachments(source).isEmpty)
+            if task.partnerID != nil, task.options.sidecarIndependent, spec.dnsConfig?.nameservers?.isEmpty != false {
+                request.resolverOwner = owner.containerID
+            }
         }
         request.files = try TaskFiles(secrets: assignment?.secrets ?? [], configs: assignment?.configs ?? [])
             .files(of: spec, template)

@@ -31,12 +31,30 @@ struct SidecarCheck {
         if spec.update.isStartFirst || spec.rollback.isStartFirst {
             warnings.append("sidecar \(spec.name) is always replaced stop-first: two versions cannot share its ports")
         }
+        let isIndependent: Bool = spec.options.sidecarIndependent
+        if isIndependent { warnings += Self.unusedSettings(ofIndependent: spec) }
         guard let partner = store.partner(of: spec) else { return warnings + (try checkAbsentPartner(of: spec, old)) }
-        if let old, !old.spec.hasSameTasks(as: spec), partner.spec.replicas == 1 {
+        if let old, !isIndependent, !old.spec.hasSameTasks(as: spec), partner.spec.replicas == 1 {
             warnings.append("\(partner.spec.name) has one task, which takes no traffic while its sidecar is replaced")
         }
         let count: Int = store.sidecars(of: partner).count + (old == nil ? 1 : 0)
         return warnings + (try check(spec, of: partner.spec, count: count))
+    }
+
+    private static func unusedSettings(ofIndependent spec: ServiceSpec) -> [String] {
+        let dns: DNSConfig = spec.taskTemplate.containerSpec?.dnsConfig ?? DNSConfig()
+        var found: [String] = []
+        if dns.nameservers?.isEmpty != false, dns.search?.isEmpty == false || dns.options?.isEmpty == false {
+            found.append(
+                "the DNS search domains and options of \(spec.name) have no effect: it shares its partner's "
+                    + "/etc/resolv.conf. Set them on the partner")
+        }
+        if spec.options.drainMin != nil || spec.options.drainTimeout != nil {
+            found.append(
+                "drain.min and drain.timeout of \(spec.name) have no effect: its partner stays in traffic while it "
+                    + "stops. Use drain.pre-stop")
+        }
+        return found
     }
 
     private func checkUnchangedPartners(from old: Service, to spec: ServiceSpec) throws(SwarmError) {
@@ -48,7 +66,7 @@ struct SidecarCheck {
                 .invalidArgument,
                 "cannot change sidecar.of or the stack of service \(spec.name): they are fixed at its creation. Remove "
                     + "the service and create it again, or deploy its stack with swarmctl: Docker's client drops "
-                    + "x-swarmd"
+                    + "x-swarmd and network_mode"
             )
         }
         if let lost = store.sidecars(of: old).first(where: { !$0.spec.isSidecar(of: spec) }) {
@@ -84,7 +102,7 @@ struct SidecarCheck {
         }
         let options: ServiceOptions = partner.options
         var warnings: [String] = []
-        if options.hasPrimaryProbe, options.primaryHandOver == nil {
+        if options.hasPrimaryProbe, options.primaryHandOver == nil, !sidecar.options.sidecarIndependent {
             warnings.append(
                 "the primary of \(partner.name) gets no traffic while its sidecar \(sidecar.name) fails or is "
                     + "replaced. Set primary.hand-over, so that the role can move")

@@ -25,7 +25,8 @@ package struct SidecarGate: Sendable, Equatable {
     /// Holds the task where it is, until ``SidecarGroup`` has seen the others.
     init(_ task: SwarmTask) {
         if task.partnerID != nil { (mayCreate, mayStart, stop) = (false, false, .held) }
-        guard let name = task.sidecars?.first?.name else { return }
+        guard task.sidecars?.isEmpty == false else { return }
+        let name: String? = task.neededSidecars.first?.name
         (unprepared, unstarted, unready, holdsSignal, holdsEnd) = (name, name, name, true, true)
     }
 

@@ -5,6 +5,7 @@ package import SwarmModel
 /// Start: all are prepared, then the `first` sidecars, the partner and the `after` sidecars become ready in turn.
 /// Stop: the partner drains, and the same follows backwards. The partner's task ends last, because it holds the
 /// addresses, the room and the volumes of all.
+/// An independent sidecar keeps this order, but its partner waits for it only to stop.
 package struct SidecarGroup {
     package struct Member {
         let task: SwarmTask
@@ -39,7 +40,7 @@ package struct SidecarGroup {
 
     private func gate(ofPartner partner: Member) -> SidecarGate {
         func missing(_ isMet: (Member) -> Bool) -> String? {
-            partner.task.sidecars?.first { need in
+            partner.task.neededSidecars.first { need in
                 !sidecars.contains { $0.task.serviceID == need.serviceID && ($0.isExcused || $0.isWanted && isMet($0)) }
             }?.name
         }
@@ -47,7 +48,7 @@ package struct SidecarGroup {
         gate.unprepared = missing { $0.machine.status.state >= .ready }
         gate.unstarted = missing { $0.isFirst ? $0.machine.status.isReady : $0.machine.desired >= .running }
         gate.unready = missing(\.machine.status.isReady)
-        if let name = partner.task.sidecars?.first(where: { $0.hasFailed == true })?.name {
+        if let name = partner.task.neededSidecars.first(where: { $0.hasFailed == true })?.name {
             gate.failure = TaskEnd(.failed, "starting", error: "sidecar \(name) has failed, and is not restarted")
         }
         (gate.holdsSignal, gate.holdsEnd) = (hasLaterProcess, sidecars.contains { !$0.machine.hasEnded })
@@ -68,9 +69,9 @@ package struct SidecarGroup {
         (gate.hasNamespace, gate.hasNetwork) = (machine.hasNamespace, machine.hasNetwork)
         // Held until now, because the assignment that stops it may stop its partner too.
         if !sidecar.isWanted { gate.stop = .free }
-        // The partner's volumes may be on their way to this node.
-        gate.mayCreate =
-            machine.hasContainer || sidecar.task.spec.containerSpec?.mounts?.contains(where: \.outlivesTask) != true
+        // The partner's volumes may be on their way to this node, and its resolv.conf comes with its container.
+        let hasVolumes: Bool = sidecar.task.spec.containerSpec?.mounts?.contains(where: \.outlivesTask) == true
+        gate.mayCreate = machine.hasContainer || !hasVolumes && !sidecar.task.options.sidecarIndependent
         gate.mayStart = sidecar.isFirst ? machine.mayHaveProcess || machine.isStartDue : machine.hasPassedChecks
         return gate
     }

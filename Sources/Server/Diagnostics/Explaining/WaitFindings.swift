@@ -194,7 +194,7 @@ struct WaitFindings {
                 "Check that node \(node) reaches the registry and any storage, and read its swarmd log."
             ]
         case .sidecar:
-            finding.remedies = (task.sidecars ?? []).map { "See `swarmctl explain \(Wording.quoted($0.name))`." }
+            finding.remedies = task.neededSidecars.map { "See `swarmctl explain \(Wording.quoted($0.name))`." }
         case .readiness:
             finding.remedies = ["Fix the application, or the probe (--ready-http, --ready-tcp or --ready-cmd)."]
         case .unhealthy: finding.remedies = [TaskEnding.healthRemedy]

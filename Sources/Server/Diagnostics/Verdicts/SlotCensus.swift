@@ -111,6 +111,8 @@ extension ObjectStore {
     /// Of a task that waits for a sidecar: those that have failed, or have no room.
     func troubledSidecars(of task: SwarmTask) -> [SwarmTask] {
         guard task.sidecars != nil, task.status.reason == .awaitsSidecar else { return [] }
-        return sidecars(ofTask: task.id).filter { $0.status.err != nil && $0.status.state != .starting }
+        return sidecars(ofTask: task.id).filter {
+            $0.status.err != nil && $0.status.state != .starting && !$0.options.sidecarIndependent
+        }
     }
 }

@@ -58,6 +58,30 @@ struct SidecarOrderTests {
         #expect(node.requests.values.allSatisfy { $0.network == node.requests.values.first?.network })
     }
 
+    @Test mutating func `an independent sidecar shares the resolver, and never costs its partner traffic`() throws {
+        node.start()
+        try add("one", ["sidecar.independent": "true"])
+        try add("two", ["sidecar.independent": "true", "ready.tcp": "80"])
+        _ = try node.createService(web)
+        let partner = try #require(tasks("web").first)
+        #expect(running == ["one", "two", "web"] && backends == 1)
+        #expect(node.requests.values.count { $0.resolverOwner == partner.status.containerStatus?.containerID } == 2)
+        let steps: [(edit: (inout ServiceSpec) -> Void, running: Int)] = [
+            ({ $0.taskTemplate.forceUpdate = 1 }, 3), ({ $0.mode = .init(replicated: .init(replicas: 0)) }, 2),
+            ({ $0.mode = .init(replicated: .init(replicas: 1)) }, 3),
+        ]
+        try exit("two", code: 1)
+        for step in steps {
+            #expect(backends == 1)
+            try update("one", step.edit)
+            #expect(backends == 1)
+            node.advance(.seconds(15))
+            #expect(running.count == step.running && tasks("web").map(\.id) == [partner.id])
+        }
+        try exit("web", code: 1)
+        #expect(running.isEmpty)
+    }
+
     @Test mutating func `all have the partner's lease, also after a restart of the daemon`() throws {
         web.set("fence.after", "20s")
         try start()

@@ -150,7 +150,7 @@ enum ServiceVerbs {
         var spec = service.spec
         if spec.mode.replicatedJob != nil {
             spec.mode.replicatedJob?.totalCompletions = replicas
-        } else if let partner = spec.options.sidecarOf {
+        } else if let partner = spec.options.sidecarOf, replicas > 1 {
             throw SwarmError(.invalidArgument, "a sidecar has one task for each task of \(partner): scale that service")
         } else if spec.isGlobal {
             throw SwarmError(
