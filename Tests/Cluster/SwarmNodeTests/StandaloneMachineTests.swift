@@ -252,6 +252,10 @@ private func attachment(_ id: String, of container: String) -> ContainerAttachme
         bench.wait()
         bench.send(.exited(containerID: "a", code: 1, at: time))
         #expect(bench.machine.members["a"]?.phase == .running && bench.started.count == 2)
+        // After the clock was set back, an earlier date is another exit.
+        bench.send(.exited(containerID: "a", code: 1, at: time + .seconds(-86_400)))
+        bench.wait()
+        #expect(bench.started.count == 3)
     }
 
     @Test func afterARestartOfSwarmdOnlyWhatItsRuleSaysStarts() {

@@ -348,7 +348,9 @@ package struct StandaloneMachine: Sendable {
     private mutating func exited(
         _ id: String, _ code: Int, _ time: Timestamp, at now: Instant
     ) -> [StandaloneEffect] {
-        guard let member = members[id], member.lastExit.map({ $0 < time }) ?? true else { return [] }
+        guard let member = members[id] else { return [] }
+        // An exit may be reported twice. A much earlier date means that the clock was set back.
+        if let last = member.lastExit, time <= last, last - time < SteadyClock.tolerance { return [] }
         switch member.phase {
         // The start's own answer comes later than the end of a short process.
         case .starting: members[id]?.earlyExit = .init(code: code, time: time)

@@ -95,7 +95,7 @@ package final class LogArchive: Sendable {
     package func prune() {
         let (now, erasedAt, clock): (Timestamp, Timestamp, SteadyClock) = state.withLock { state in
             let now: Timestamp = LogForwarders.now
-            state.clock.read(now, at: Instant(nanoseconds: LeaseGuard.nanoseconds(on: CLOCK_MONOTONIC)))
+            state.clock.read(now, at: ContainerdRuntimeService.monotonicTime())
             // By a clock that was ahead, it would cover the next swarm's tasks too.
             state.erasedAt = min(state.erasedAt, now)
             return (now, state.erasedAt, state.clock)

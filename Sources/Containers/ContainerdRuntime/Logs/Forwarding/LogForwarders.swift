@@ -23,6 +23,7 @@ final class LogForwarders: Sendable {
     private let limits: Limits
     private let logger: Logger
     private let entries = Mutex<[String: Entry]>([:])
+    private let clock = Mutex(SteadyClock())
 
     init(directory: String, limits: Limits = Limits(), logger: Logger) {
         (self.directory, self.limits, self.logger) = (directory, limits, logger)
@@ -113,10 +114,18 @@ final class LogForwarders: Sendable {
             if isDrained {
                 forwarder.buffer.delete()
                 entries[containerID] = nil
-            } else if Self.now - removal.time > limits.age {
+            } else if age(since: removal.time) > limits.age {
                 discard(containerID, from: &entries)
             }
             return entries[containerID] == nil
+        }
+    }
+
+    private func age(since removal: Timestamp) -> Duration {
+        clock.withLock { clock in
+            let now: Timestamp = Self.now
+            clock.read(now, at: ContainerdRuntimeService.monotonicTime())
+            return now - clock.start(of: limits.age, dated: removal)
         }
     }
 
