@@ -7,7 +7,9 @@ node=$(await_home notes)
 fill "$(data notes)"
 saved=$(manifest "$(data notes)") outside=$(manifest "$CLUSTER_DIR/outside")
 
-echo "the mode stop, and a restore in place"
+echo "the mode stop, and a restore in place, beside an earlier release's snapshot from a clock that was ahead"
+ahead=$(echo old | restic --no-cache --repo "$repository" backup --json --stdin --time "$(date -d '1 year' '+%F %T')" \
+  --host "$(ctl info --format '{{.Swarm.Cluster.ID}}')" --tag swarmd,volume=notes | jq -r '.snapshot_id // empty')
 succeeds volume backup --target local --mode stop notes
 await_starts notes "$node $node"
 snapshot=$(volume notes .LastBackup.Snapshot)
@@ -19,6 +21,7 @@ changed=$(manifest "$(data notes)")
 succeeds volume restore --target local notes
 await_starts notes "$node $node"
 is "the restored files" "$saved" "$(manifest "$(data notes)")"
+restic --quiet --no-cache --repo "$repository" forget "$ahead"
 is "the directory that the links point to" "$outside" "$(manifest "$CLUSTER_DIR/outside")"
 
 echo "the replaced data comes back"
