@@ -56,7 +56,9 @@ def of_node(ground: Ground, node: int) -> dict[str, int]:
     }
     namespaces = [process / "ns/net", *(run / "network/networks").iterdir()]
     for name, command in KERNEL_LISTS.items():
-        counts[name] = sum(len(lines("nsenter", f"--net={space}", *command.split())) for space in namespaces)
+        found = [line for space in namespaces for line in lines("nsenter", f"--net={space}", *command.split())]
+        # The test bed has permanent neighbours of its own.
+        counts[name] = sum(" dev eth0 lladdr " not in line for line in found)
     ctr = ["ctr", "--address", run / "containerd.sock"]
     spaces = lines(*ctr, "namespaces", "ls", "--quiet")
     for kind in "snapshots", "leases", "content":

@@ -30,6 +30,8 @@ STACKS_AT_ONCE = 9
 LASTING = {1: "first manager", 2: "second manager", 4: "worker"}
 WORKER = 4
 GROWTH_MAX = 1.1
+# A manager's memory rises until its first Raft snapshot. With fewer deployments, that comes after the first quarter.
+DEPLOYMENTS_TO_JUDGE_MEMORY = 600
 # Idle threads and connections come and go.
 COUNT_SLACK = 5
 
@@ -159,7 +161,10 @@ class Year:
         return bool(self.ground.api(node).get("/info")["Swarm"]["ControlAvailable"])
 
     def live(self, week: int, deployments: int) -> None:
-        """The clocks jump a week ahead while its work is under way. Once a quarter they are then set back a little."""
+        """Once a quarter the clocks are set back during the work.
+
+        They jump ahead only after it, because the jump would use up an update's progress deadline.
+        """
         previews = (deployments - deployments // 6) // 2
         with ThreadPoolExecutor(STACKS_AT_ONCE) as stacks, ThreadPoolExecutor(1) as machines:
             work: list[Future[None]] = [stacks.submit(self.release, deployments - 2 * previews)]
@@ -169,14 +174,13 @@ class Year:
                 work.append(machines.submit(self.replace, "worker", crashes=week % 8 == 2))
             if week % WEEKS_OF_QUARTER == 7:
                 work.append(machines.submit(self.replace, "manager", crashes=week % 2 == 0))
-            time.sleep(1)
-            self.jump(7 * DAY)
             if week % WEEKS_OF_QUARTER == 4:
                 time.sleep(2)
                 self.jump(-1800)
             for part in work:
                 part.result()
         self.await_renewals()
+        self.jump(7 * DAY)
 
     def count_at_rest(self) -> dict[str, int]:
         def set_background(is_on: bool) -> None:
@@ -198,13 +202,16 @@ class Year:
         return {name: min(sample[name] for sample in samples) for name in samples[0]}
 
 
-def judge(report: Report, memory: dict[str, list[float]], counts: list[dict[str, int]]) -> None:
+def judge_memory(report: Report, memory: dict[str, list[float]], limit: float | None) -> None:
     for name, weekly in memory.items():
         quarters = [statistics.mean(weekly[w : w + WEEKS_OF_QUARTER]) for w in range(0, WEEKS, WEEKS_OF_QUARTER)]
         report.note(f"memory by quarter, {name}: {' '.join(f'{mean:.1f}' for mean in quarters)} MiB")
-        report.value(f"memory in the last quarter by the second, {name}", quarters[3] / quarters[1], GROWTH_MAX, "x")
-        if quarters[3] > quarters[1] * GROWTH_MAX:
+        report.value(f"memory in the last quarter by the second, {name}", quarters[3] / quarters[1], limit, "x")
+        if limit and quarters[3] > quarters[1] * limit:
             report.fault(f"memory keeps growing: {name}")
+
+
+def judge_counts(report: Report, counts: list[dict[str, int]]) -> None:
     for name in counts[0]:
         text = f"{name}: {' '.join(str(quarter[name]) for quarter in counts)}"
         if counts[3][name] > counts[1][name] * GROWTH_MAX + COUNT_SLACK:
@@ -242,4 +249,8 @@ def year(report: Report, ground: Ground, options: argparse.Namespace) -> None:
         report.fault(f"{len(failed)} requests failed, the first with {failed[0]}")
     if {task["ID"] for task in ground.tasks("web", timeout=30)} != first_tasks:
         report.fault("a task of the unchanged service was replaced")
-    judge(report, memory, counts)
+    nodes = ground.numbers()
+    if any(task["NodeID"] not in nodes for task in ground.api(1).get("/tasks", service="agent")):
+        report.fault("the global service still has tasks of removed nodes")
+    judge_memory(report, memory, GROWTH_MAX if options.count >= DEPLOYMENTS_TO_JUDGE_MEMORY else None)
+    judge_counts(report, counts)
