@@ -1,7 +1,8 @@
 import SwarmCore
 import SwarmModel
 
-/// The configuration of one service's proxy. Any change to its text restarts deployed proxies at their next deployment.
+/// The configuration of one service's proxy. Any change to its text restarts deployed proxies at their next deployment,
+/// so a new setting belongs in ``EnvoyAdditions``.
 struct EnvoyConfiguration {
     let member: MeshStack.Member
     let stack: String

@@ -7,6 +7,7 @@ struct MeshSettings {
     static let inboundPort: UInt16 = 443
     static let outboundPort: UInt16 = 15001
     static let metricsPort: UInt16 = 15090
+    static let generatedPath: String = "/etc/envoy/mesh.json"
     /// Of each list and mapping.
     static let itemsMax: Int = 100
     static let textBytesMax: Int = 1024

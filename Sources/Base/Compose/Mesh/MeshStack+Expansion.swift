@@ -32,7 +32,8 @@ extension MeshStack {
                 guard MeshSettings.isFile(own.text) else { continue }
                 configs[member.proxyKey] = Value(json: ["file": .string(own.text)], at: own.value.position)
             } else {
-                let file: JSONValue = EnvoyConfiguration(member: member, stack: stack, servers: servers).bootstrap
+                let base: JSONValue = EnvoyConfiguration(member: member, stack: stack, servers: servers).bootstrap
+                let file: JSONValue = EnvoyAdditions(proxy: "\(stack)_\(member.proxyKey)").apply(to: base)
                 configs[member.proxyKey] = Value(json: ["content": .string(file.compact)], at: position)
             }
         }
@@ -91,9 +92,9 @@ extension MeshStack {
         } else if mesh.port != nil {
             labels["com.swarmd.ready.tcp"] = .string(String(MeshSettings.inboundPort))
         }
-        let file: JSONValue = mesh.config == nil ? "/etc/envoy/mesh.json" : "/etc/envoy/mesh.yaml"
+        let file: String = mesh.config == nil ? MeshSettings.generatedPath : "/etc/envoy/mesh.yaml"
         let source: String = mesh.config.flatMap { MeshSettings.isFile($0.text) ? nil : $0.text } ?? member.proxyKey
-        var configs: [JSONValue] = [["source": .string(source), "target": file]]
+        var configs: [JSONValue] = [["source": .string(source), "target": .string(file)]]
         for secret in EnvoySecret.allCases {
             configs.append(["source": .string(secret.configKey), "target": .string(secret.path)])
         }
@@ -101,12 +102,13 @@ extension MeshStack {
         // Linux gives each user 128 inotify instances and a proxy takes four, so services do not share one user.
         let user: Int = 61_000 + name.utf8.reduce(0) { (sum: Int, byte: UInt8) in (sum * 31 + Int(byte)) % 3989 }
         let destinations: Set<String> = Set(mesh.routes.flatMap { $0.destinations.map(\.service.text) })
+        var arguments: [String] = [
+            "--config-path", file, "--service-cluster", name, "--service-node", name, "--concurrency", "2",
+            "--log-level", "warn", "--disable-hot-restart",
+        ]
+        if mesh.config == nil { arguments += EnvoyAdditions.arguments }
         let service: JSONValue = [
-            "image": .string(mesh.image), "entrypoint": ["envoy"],
-            "command": [
-                "--config-path", file, "--service-cluster", .string(name), "--service-node", .string(name),
-                "--concurrency", "2", "--log-level", "warn", "--disable-hot-restart",
-            ],
+            "image": .string(mesh.image), "entrypoint": ["envoy"], "command": .array(arguments.map(JSONValue.string)),
             "user": .string("\(user):\(user)"), "cap_drop": ["ALL"], "read_only": true, "configs": .array(configs),
             "depends_on": .array(destinations.sorted().map(JSONValue.string)),
             "deploy": [
