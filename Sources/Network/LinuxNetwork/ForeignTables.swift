@@ -24,6 +24,13 @@ struct ForeignTables {
 
     let socket: NetlinkSocket
 
+    /// Of all families.
+    func tableNames() throws(SwarmError) -> [String] {
+        try socket.dump(Self.type(NFT_MSG_GETTABLE), .netfilter(family: 0), "list firewall tables").compactMap {
+            $0.dropFirst(4).attribute(NFTA_TABLE_NAME.rawValue)?.cString
+        }
+    }
+
     func forwardChains(for version: HostFirewall.Family) throws(SwarmError) -> [Chain] {
         var chains: [Chain] = []
         for message in try socket.dump(Self.type(NFT_MSG_GETCHAIN), .netfilter(family: 0), "list firewall chains") {

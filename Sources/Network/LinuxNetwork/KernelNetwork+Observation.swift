@@ -27,6 +27,12 @@ extension KernelNetwork {
                 continue
             }
             sandboxes[id] = try observeSandbox(path)
+            // A link that has lost the return path has lost the tables' routes too.
+            if let known = observed.sandboxes[id], !known.replyTables.isEmpty, sandboxes[id]?.returnPath != nil,
+                (try? ReplyTableLoader.areLoaded(known.replyTables, in: path)) == true
+            {
+                sandboxes[id]?.replyTables = known.replyTables
+            }
             observed.ipv6.sandboxes[id] = try? IPv6Namespace.observeSandbox(path: path)
         }
         observed.sandboxes = sandboxes
@@ -182,9 +188,9 @@ extension KernelNetwork {
         }
         let routes = try socket.routes()
         sandbox.defaultGateway = routes.first { $0.destination.prefixLength == 0 && $0.table == 254 }?.gateway
-        // With one interface, such a table is not ours, or does no harm.
-        if sandbox.interfaces.count > 1 { sandbox.returnPath = Self.returnPath(routes, addresses) }
-        sandbox.returnPath?.datagramPorts = try PortRules(socket: socket).ports()
+        guard var back = Self.returnPath(routes, addresses) else { return sandbox }
+        (back.datagramPorts, back.ownRouting) = try PortRules(socket: socket).read()
+        sandbox.returnPath = back
         return sandbox
     }
 

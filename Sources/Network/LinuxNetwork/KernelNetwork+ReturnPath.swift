@@ -15,11 +15,12 @@ extension KernelNetwork {
         let namespace = namespacePath(of: id)
         let socket = try openInNetworkNamespace(namespace) { () throws(SwarmError) in try NetlinkSocket() }
         let table = UInt32(Self.returnTable)
-        let formerPorts = observed.sandboxes[id]?.returnPath?.datagramPorts ?? []
         observed.sandboxes[id]?.returnPath = nil
-        if case let ports = path?.datagramPorts ?? [], ports != formerPorts { try PortRules(socket: socket).set(ports) }
+        // A link that is new has none of their routes.
+        if path?.ownRouting != nil { observed.sandboxes[id]?.replyTables = [] }
+        try PortRules(socket: socket).set(for: path)
         // While the table is empty the main one is asked.
-        try socket.setRule(Self.returnTable, from: path?.address)
+        try socket.setRule(Self.returnTable, from: path?.ownRouting == nil ? path?.address : nil)
         for route in try socket.routes() where route.table == table { try socket.setRoute(route, isPresent: false) }
         guard let path else { return }
         guard let own = try socket.addresses().first(where: { $0.subnet.address == path.address }) else {

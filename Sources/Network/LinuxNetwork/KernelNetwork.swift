@@ -167,6 +167,7 @@ package actor KernelNetwork {
         egress.prepare(for: desired, &nftables)
         var report = carryOut(NetworkPlanner.plan(desired, from: observed, applied: applied), onNamespace).report
         applyIPv6(desired, &report)
+        replyTables.apply(desired, &observed)
         applyPolicy(desired, &report)
         applyEgress(desired, &report)
         presence.setPorts(desired.publishedPorts)
@@ -193,6 +194,8 @@ package actor KernelNetwork {
         guard let socket = host?.netlink else { return [] }
         return ipv6.apply(desired, &observed, ipv6Context(socket), nftables: &nftables, report: &report)
     }
+
+    private var replyTables: ReplyTableLoader { .init(runDirectory: configuration.runDirectory, logger: logger) }
 
     func ipv6Context(_ host: NetlinkSocket) -> KernelIPv6.Context {
         KernelIPv6.Context(host: host, networks: networkHandles, reservations: reservations)
@@ -277,6 +280,7 @@ package actor KernelNetwork {
             if case .setHostRuleset = operation { damage.hostRules } else { true }
         }.map(\.summary)
         repairs += applyIPv6(desired, &report)
+        repairs += replyTables.apply(desired, &observed)
         repairs += applyPolicy(desired, &report) + applyEgress(desired, &report)
         if damage.firewall { repairs += userChains.update(isThorough: true) }
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }

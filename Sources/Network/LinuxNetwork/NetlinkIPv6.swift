@@ -93,8 +93,8 @@ struct NetlinkIPv6 {
     }
 
     /// Never replaces another route to the same destination.
-    func setRoute(_ route: Route, isPresent: Bool) throws(SwarmError) {
-        let (table, type) = route.isLocal ? (Self.localTable, RouteType.local) : (Self.mainTable, RouteType.unicast)
+    func setRoute(_ route: Route, isPresent: Bool, table: UInt8 = Self.mainTable) throws(SwarmError) {
+        let (table, type) = route.isLocal ? (Self.localTable, RouteType.local) : (table, RouteType.unicast)
         var payload: NetlinkPayload = Self.header(
             [UInt8(route.destination.prefixLength), 0, 0, table, NetlinkPayload.routeProtocol, 0, type], length: 12)
         if route.destination.prefixLength > 0 { payload.put(Int(RTA_DST.rawValue), route.destination.address.bytes) }

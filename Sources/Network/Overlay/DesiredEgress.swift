@@ -9,13 +9,18 @@ package struct DesiredEgress: Sendable, Equatable {
     package let datagramPorts: [ClosedRange<UInt16>]
 
     package init(networkID: String, datagramPorts: [UInt16]) {
+        var ranges: [ClosedRange<UInt16>] = Self.ranges(of: datagramPorts)
+        if ranges.count > Self.rangesMax { ranges = [ranges[0].lowerBound...ranges[ranges.count - 1].upperBound] }
+        (self.networkID, self.datagramPorts) = (networkID, ranges)
+    }
+
+    static func ranges(of ports: [UInt16]) -> [ClosedRange<UInt16>] {
         var ranges: [ClosedRange<UInt16>] = []
         // Routing rules take neither end of the port range.
-        for port in Set(datagramPorts).subtracting([0, .max]).sorted() {
+        for port in Set(ports).subtracting([0, .max]).sorted() {
             let first: UInt16 = ranges.last?.upperBound == port - 1 ? ranges.removeLast().lowerBound : port
             ranges.append(first...port)
         }
-        if ranges.count > Self.rangesMax { ranges = [ranges[0].lowerBound...ranges[ranges.count - 1].upperBound] }
-        (self.networkID, self.datagramPorts) = (networkID, ranges)
+        return ranges
     }
 }

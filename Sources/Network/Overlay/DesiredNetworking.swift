@@ -102,6 +102,7 @@ package struct DesiredSandbox: Sendable, Equatable {
     /// The network of its published ports and, without `egress`, of its default route; nil leaves no way out.
     package var defaultNetwork: String?
     package var egress: DesiredEgress?
+    package var ownRouting: OwnRouting?
     /// Nil if it may connect to every address.
     package var egressLimit: EgressLimit?
     /// Kernel settings of the namespace, by their path under /proc/sys.

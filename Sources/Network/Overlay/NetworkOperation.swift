@@ -113,6 +113,8 @@ package struct ReturnPath: Sendable, Hashable {
     package var gateway: IPv4Address
     /// As ``DesiredEgress/datagramPorts``.
     package var datagramPorts: [ClosedRange<UInt16>] = []
+    /// If set, only replies go back this way.
+    package var ownRouting: OwnRouting?
 
     package init(address: IPv4Address, gateway: IPv4Address) { (self.address, self.gateway) = (address, gateway) }
 }

@@ -196,17 +196,18 @@ package enum NetworkPlanner {
         }
     }
 
-    /// Nil for a container with one interface. Another can be nearer to a client than the way that it came: a LAN's, or
-    /// that of a network whose addresses somebody beyond this cluster has, too.
+    /// Nil for a container that can have only one interface. Another can be nearer to a client than the way that it
+    /// came: a tunnel, a LAN's, or that of a network whose addresses somebody beyond this cluster has, too.
     private static func returnPath(
         _ sandbox: DesiredSandbox, _ usable: [String: DesiredNetwork], _ gateway: IPv4Address
     ) -> ReturnPath? {
-        guard sandbox.interfaces.count > 1,
+        guard sandbox.interfaces.count > 1 || sandbox.ownRouting != nil,
             let own = sandbox.interfaces.first(where: { $0.networkID == sandbox.defaultNetwork }),
             let network = usable[own.networkID], network.parent == nil
         else { return nil }
         var path = ReturnPath(address: own.address, gateway: gateway)
-        path.datagramPorts = sandbox.egress?.datagramPorts ?? []
+        path.ownRouting = sandbox.ownRouting
+        if path.ownRouting == nil { path.datagramPorts = sandbox.egress?.datagramPorts ?? [] }
         return path
     }
 

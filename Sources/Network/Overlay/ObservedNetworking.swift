@@ -89,6 +89,8 @@ package struct ObservedSandbox: Sendable, Equatable {
     package var children: [Int: String] = [:]
     package var defaultGateway: IPv4Address?
     package var returnPath: ReturnPath?
+    /// What this daemon has loaded.
+    package var replyTables: [ReplyTable] = []
 
     package init() {}
 }

@@ -172,6 +172,11 @@ extension AgentMachine {
         }
         guard networkMode(task) == nil else { return entry }
         entry.sandbox = sandbox(for: task, machine.containerID)
+        if sidecars.mayChangeRoutes(task, in: self) {
+            let ports: [PortConfig] = (task.endpoint?.spec.ports ?? []).filter { $0.effectiveProtocol == "tcp" }
+            let targets: [UInt16] = ports.compactMap { UInt16(exactly: $0.targetPort ?? 0) }
+            entry.sandbox?.ownRouting = OwnRouting(targetPorts: targets)
+        }
         let limit = EgressLimit(task)
         entry.sandbox?.egressLimit = limit
         guard task.quarantine == nil else {

@@ -61,7 +61,7 @@ package struct AgentMachine: Sendable {
     /// Whether `localAddresses` may hold addresses of containers that no task has adopted.
     private var hasUncheckedAddresses = false
     private var storage = StorageGate()
-    private var sidecars = LocalSidecars()
+    private(set) var sidecars = LocalSidecars()
     private var probes = TaskProbes()
     /// The length of each lease that a task needs now.
     private(set) var leases: [ObjectID: Duration] = [:]
@@ -398,6 +398,7 @@ package struct AgentMachine: Sendable {
     private mutating func settle() -> [AgentEffect] {
         var effects: [AgentEffect] = external.takeChanges().map { .probe($0) }
         var changed: [ObjectID: TaskStatus] = [:]
+        touched.formUnion(sidecars.partners(ofRoutersAmong: touched, in: self))
         for id in touched {
             guard let machine = machines[id] else { continue }
             if !machine.needsNetwork { localAddresses[machine.containerID] = nil }

@@ -1,5 +1,6 @@
 import Dispatching
 import Execution
+import Overlay
 import Ports
 import SwarmModel
 
@@ -18,6 +19,25 @@ struct LocalSidecars: Sendable {
         let partner: ObjectID = tasks[id]?.partnerID ?? id
         members[partner]?.remove(id)
         if members[partner]?.isEmpty == true, partner == id || tasks[partner] == nil { members[partner] = nil }
+    }
+
+    /// Whether the task or one of its sidecars may change the routes of their namespace.
+    func mayChangeRoutes(_ task: SwarmTask, in agent: AgentMachine) -> Bool {
+        if Self.isRouter(task) { return true }
+        return members[task.id]?.contains { agent.machines[$0]?.isGone == false && Self.isRouter(agent.tasks[$0]) }
+            ?? false
+    }
+
+    /// The tasks for which these sidecars decide ``mayChangeRoutes(_:in:)``.
+    func partners(ofRoutersAmong ids: Set<ObjectID>, in agent: AgentMachine) -> [ObjectID] {
+        guard !members.isEmpty else { return [] }
+        return ids.compactMap { id in agent.tasks[id]?.partnerID.flatMap { Self.isRouter(agent.tasks[id]) ? $0 : nil } }
+    }
+
+    private static func isRouter(_ task: SwarmTask?) -> Bool {
+        guard let task else { return false }
+        return task.options.containerPrivileged
+            || OwnRouting.isAllowed(byCapabilities: task.spec.containerSpec?.capabilityAdd)
     }
 
     /// The gates that must change now that these tasks' machines have run.

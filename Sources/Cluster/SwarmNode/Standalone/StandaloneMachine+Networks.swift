@@ -458,6 +458,10 @@ extension StandaloneMachine {
         }
         result.sandboxes[member.id] = DesiredSandbox(
             id: member.id, interfaces: interfaces, defaultNetwork: defaultNetwork)
+        if member.wishes.isPrivileged || OwnRouting.isAllowed(byCapabilities: member.addedCapabilities) {
+            let targets: [UInt16] = member.wishes.ports.filter { $0.transport == "tcp" }.map(\.containerPort)
+            result.sandboxes[member.id]?.ownRouting = OwnRouting(targetPorts: targets)
+        }
         result.scopes[member.id] = ResolverScope(
             networks: named, forwardsUpstream: defaultNetwork != nil, links: member.links, options: member.dnsOptions,
             search: member.dnsSearch)

@@ -35,6 +35,7 @@ package struct StandaloneMember: Sendable, Equatable {
     let dnsSearch: [String]
     /// An older swarmd made it without a network: only its process knows its namespace, and nothing can be added to it.
     let isSealed: Bool
+    let addedCapabilities: [String]?
     /// The volumes that it may write to.
     package let writtenVolumes: [String]
     /// Who waits for its start.
@@ -72,6 +73,7 @@ package struct StandaloneMember: Sendable, Equatable {
         let spec = info.request?.spec
         (id, name, self.wishes) = (info.id, info.name, wishes)
         hostname = spec?.hostname ?? String(info.id.prefix(12))
+        addedCapabilities = spec?.capabilityAdd
         extraHosts = spec?.hosts ?? []
         nameservers = spec?.dnsConfig?.nameservers ?? []
         dnsSearch = spec?.dnsConfig?.search ?? []
