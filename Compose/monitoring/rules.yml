@@ -28,6 +28,17 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations: {summary: "Node {{ $labels.node }} cannot renew its tasks' identities. Run `swarmctl doctor` there."}
+      - alert: ExpiresSoon
+        expr: max by (kind, name) (swarmd_expiry_urgency) == 1
+        for: 5m
+        labels: {severity: warn}
+        annotations: {summary: "The {{ $labels.kind }} {{ $labels.name }} expires soon. Run `swarmctl doctor --cluster`."}
+      # IdentitiesNotRenewed reports the tasks' identities.
+      - alert: ExpiryUrgent
+        expr: max by (kind, name) (swarmd_expiry_urgency{kind!="task-identity"}) == 2
+        for: 5m
+        labels: {severity: page}
+        annotations: {summary: "Renew the {{ $labels.kind }} {{ $labels.name }} now. Run `swarmctl doctor --cluster`."}
       - alert: DiskAlmostFull
         expr: min by (node, mountpoint) (node_filesystem_avail_bytes / node_filesystem_size_bytes) < 0.1
         for: 10m

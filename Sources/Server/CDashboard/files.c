@@ -80,6 +80,9 @@ END
 BEGIN("events-view.js")
 #embed "Page/events-view.js"
 END
+BEGIN("expiries.js")
+#embed "Page/expiries.js"
+END
 BEGIN("explanation.js")
 #embed "Page/explanation.js"
 END

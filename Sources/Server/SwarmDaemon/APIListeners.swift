@@ -16,8 +16,8 @@ struct APIListeners {
         _ router: (ListenerPolicy) -> Router, _ headers: [(String, String)], _ logger: Logger, group: UInt32? = nil
     ) throws(SwarmError) -> [Listener] {
         let addresses = try configuration.addresses()
-        let isOpen = addresses.contains(where: \.isTCP)
-        let tls = configuration.tls.encrypts && isOpen ? try context() : nil
+        var tls: ServerTLS?
+        if let files { tls = try ServerTLS(files, logger: logger) }
         return addresses.map { address in
             switch address {
             case .unix(let path):
@@ -34,8 +34,9 @@ struct APIListeners {
                 }
                 let guardian = Guardian.network(names: tls == nil ? names(host) : nil)
                 var listener = Listener(
-                    .tcp(host: host, port: port), tls: tls, guardian: guardian,
+                    .tcp(host: host, port: port), guardian: guardian,
                     router: router(configuration.tls.policy), commonHeaders: headers, logger: logger)
+                if let tls { listener.tls = { tls.context } }
                 listener.isOptional = !addresses.allSatisfy(\.isTCP)
                 return listener
             }
@@ -67,30 +68,13 @@ struct APIListeners {
         return names
     }
 
-    /// TLS 1.2 or newer, as Docker has it, with a client certificate of the authority if there is one.
-    private func context() throws(SwarmError) -> NIOSSLContext {
-        let files = configuration.tls
-        func read<Value>(_ file: String, _ body: () throws -> Value) throws(SwarmError) -> Value {
-            do {
-                return try body()
-            } catch {
-                throw SwarmError(
-                    .invalidArgument, "\(file) cannot be used: it must be a readable PEM file", cause: "\(error)")
-            }
-        }
-        let chain = try read(files.certificate) { try PEMLoader.certificates(files.certificate) }
-        let key = try read(files.key) { try PEMLoader.key(files.key) }
-        var settings = TLSConfiguration.makeServerConfiguration(
-            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-        if files.acceptsCertificates {
-            let authorities = try read(files.authority) { try PEMLoader.certificates(files.authority) }
-            settings.trustRoots = .certificates(authorities)
-            settings.certificateVerification = files.isOn ? .noHostnameVerification : .optionalVerification
-        }
-        settings.minimumTLSVersion = .tlsv12
-        settings.applicationProtocols = ["http/1.1"]
-        let checked = settings
-        return try read(files.certificate) { try NIOSSLContext(configuration: checked) }
+    /// Nil if no address is served with TLS.
+    var files: ServerTLS.Files? {
+        let tls = configuration.tls
+        guard tls.encrypts, (try? configuration.addresses())?.contains(where: \.isTCP) == true else { return nil }
+        return ServerTLS.Files(
+            certificate: tls.certificate, key: tls.key, authority: tls.acceptsCertificates ? tls.authority : nil,
+            requiresClientCertificate: tls.isOn)
     }
 }
 

@@ -25,7 +25,8 @@ package struct Listener: Sendable {
     }
 
     let address: Address
-    let tls: NIOSSLContext?
+    /// Asked for each connection, so that a certificate can be renewed.
+    package var tls: (@Sendable () -> NIOSSLContext)?
     let guardian: Guardian
     let router: Router
     let encoder: ResponseEncoder
@@ -42,7 +43,7 @@ package struct Listener: Sendable {
         commonHeaders: [(String, String)], logger: Logger
     ) {
         self.address = address
-        self.tls = tls
+        if let tls { self.tls = { tls } }
         self.guardian = guardian
         self.router = router
         encoder = ResponseEncoder(common: commonHeaders)
@@ -189,7 +190,8 @@ package struct Listener: Sendable {
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             // Most clients send one short request and then wait. The buffer grows for those that send more.
             .childChannelOption(
-                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 32768))
+                .recvAllocator, value: AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 512, maximum: 32768)
+            )
             // With the watermarks, this bounds what a connection holds of a body that nobody reads yet.
             .childChannelOption(.maxMessagesPerRead, value: 1)
         switch address {
@@ -218,7 +220,7 @@ package struct Listener: Sendable {
             let client = ClientAccount(isLocal: { if case .tcp = address { false } else { true } }())
             let decoder = WireDecoder()
             let pipeline = channel.pipeline.syncOperations
-            if let tls = tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
+            if let tls = tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls())) }
             try pipeline.addHandler(ByteToMessageHandler(decoder))
             try pipeline.addHandler(
                 WireHandler(

@@ -15,6 +15,7 @@ enum PeerIdentity {
             }
             // TLS has verified the certificate. One without a readable common name is valid and has an empty name.
             let parsed = try? X509Certificate(der: certificate.toDERBytes())
+            if let parsed { ClientCertificates.note(parsed) }
             return .certificate(name: parsed?.subject.commonNames.first ?? "", address: address)
         }
     }

@@ -1,6 +1,7 @@
 import APITypes
 import ClusterSecurity
 import ContainerdRuntime
+import Diagnostics
 import FoundationEssentials
 import LibCrypto
 import Reports
@@ -42,9 +43,8 @@ import Testing
     }
 
     private func failure(on host: MemoryCluster.Host) async throws -> String? {
-        var state = DaemonState()
-        let api = try DaemonRouter.host(of: host.node).api
-        return await host.node.feature(IdentityFeature.self)?.diagnose(&state, api).first?.message
+        await ExpiryFeature.list(of: host.node.features, host.node.context.clock).findings
+            .first { $0.expiry == "task-identity" }?.message
     }
 
     private func rotate(_ cluster: MemoryCluster) async throws {

@@ -19,6 +19,8 @@ package struct Finding: Sendable, Equatable, Codable {
     package var remedy: String?
     /// The names of the nodes that a finding of the cluster check is about.
     package var nodes: [String]?
+    /// The kind of thing whose expiry it reports. That is no `Check`, because earlier clients refuse one that is new.
+    package var expiry: String?
 
     package static func ok(_ check: Check, _ message: String) -> Finding {
         Finding(check: check, status: .ok, message: message)
@@ -38,6 +40,7 @@ package struct Finding: Sendable, Equatable, Codable {
         case message = "Message"
         case remedy = "Remedy"
         case nodes = "Nodes"
+        case expiry = "Expiry"
     }
 }
 
@@ -69,7 +72,8 @@ package struct DoctorReport: Sendable, Equatable, Codable {
         var lines: [String] = []
         for finding in findings {
             let status = finding.status == .problem ? "PROBLEM" : finding.status.rawValue
-            lines.append(padded(status, 9) + padded(finding.check.rawValue, 13) + finding.message)
+            let topic = finding.expiry == nil ? finding.check.rawValue : "expiry"
+            lines.append(padded(status, 9) + padded(topic, 13) + finding.message)
             if let remedy = finding.remedy { lines.append(padded("", 22) + "Remedy: " + remedy) }
         }
         let count = problems.count

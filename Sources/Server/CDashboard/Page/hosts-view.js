@@ -13,7 +13,7 @@ import { followReport } from "./report.js";
 /** @typedef {import("./dom.js").Child} Child */
 
 /** Nobody renews an uploaded certificate, so its end is announced this early. */
-const warningMilliseconds = 14 * 86400000;
+const warningMilliseconds = 28 * 86400000;
 const addressTones = { listening: "ok", starting: "busy", degraded: "warn", unreachable: "bad" };
 
 /** @param {any} host @returns {[import("./components.js").Tone, string]} */

@@ -2,6 +2,7 @@
 import { button, card, emptyState, pageHeader, status, tag, timeAgo } from "./components.js";
 import { updateProgress, updateState } from "./deployment.js";
 import { h, keep } from "./dom.js";
+import { expiryCard, expiryFindings, followExpiries } from "./expiries.js";
 import { compareNames, count } from "./format.js";
 import { findings, pastFailures, quorum, worstTone } from "./health.js";
 import { icon } from "./icons.js";
@@ -33,7 +34,10 @@ function verdict(open) {
     return [tone, `${subject} healthy`, "No node or service has a problem."];
   }
   const nodes = problems.filter(({ id }) => store.nodes.has(id)).length;
-  const parts = [nodes && count(nodes, "node"), problems.length > nodes && count(problems.length - nodes, "service")];
+  const expiring = problems.filter(({ id }) => id.startsWith("expiry:")).length;
+  const services = problems.length - nodes - expiring;
+  const parts = [nodes && count(nodes, "node"), services && count(services, "service"),
+    expiring && count(expiring, "credential")];
   const headline = `${count(problems.length, "problem")} right now`;
   return [tone, headline, `${parts.filter(Boolean).join(" and ")} ${problems.length === 1 ? "is" : "are"} affected.`];
 }
@@ -60,9 +64,10 @@ function healthCard(open) {
 /** @param {Finding} finding @returns {HTMLElement} */
 function findingRow({ id, tone, title, detail, href, task }) {
   return h("li.row", { key: id, class: tone }, icon(tone),
-    h("div.row-text", h("a.name", { href }, title), detail && h("p.muted", detail)),
+    h("div.row-text", href ? h("a.name", { href }, title) : h("p.name", title),
+      detail && h("p.muted", detail)),
     task ? button("See why", { href: model.links.task(task.ID), small: true })
-      : button(tone === "info" ? "Review" : "Open", { href, small: true, "aria-label": `Open: ${title}` }));
+      : href && button(tone === "info" ? "Review" : "Open", { href, small: true, "aria-label": `Open: ${title}` }));
 }
 
 /** @param {Service} service @returns {HTMLElement} */
@@ -107,9 +112,10 @@ function nodesCard(usage) {
 export function mount(root, view) {
   const usage = followUsage(view, {}, () => refresh.soon());
   const charts = usageCharts(view, {});
-  const [attention, updates, earlier] = [8, 5, 4].map((size) => new Pager(size, () => refresh()));
+  const expiries = followExpiries(view, () => refresh.soon());
+  const [attention, updates, earlier, ending] = [8, 5, 4, 4].map((size) => new Pager(size, () => refresh()));
   const refresh = view.live(() => {
-    const open = findings();
+    const open = [...findings(), ...expiryFindings(expiries)];
     const failures = pastFailures(open);
     const updating = [...store.services.values()].filter((s) => model.isUpdating(s) && !model.awaitsPromotion(s))
       .sort((a, b) => compareNames(a.Name, b.Name));
@@ -130,7 +136,7 @@ export function mount(root, view) {
             failures.length ? h("ul.rows", earlier.shown(failures).map(failureRow))
               : h("p.card-footer", "None in the task history."),
             earlier.footer(failures))),
-        nodesCard(usage)),
+        h("div.column", nodesCard(usage), expiryCard(expiries, ending))),
       h("h2.section-title", "Usage of all services"),
       keep(charts),
     ];

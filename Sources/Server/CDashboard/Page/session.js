@@ -3,7 +3,7 @@
 /** @typedef {{Name: string, Role: string, Stacks?: string[]}} Caller */
 /**
  * @typedef {"view" | "disks" | "logs" | "environment" | "deploy" | "exec" | "maintain" | "operate"
- *   | "administer"} Right
+ *   | "administer" | "expiries"} Right
  */
 
 const storageKey = "swarmd.token";
@@ -13,6 +13,7 @@ const roles = ["viewer", "deployer", "operator", "admin"];
 const rights = {
   view: { role: "viewer", activity: "Viewing the cluster" },
   disks: { role: "viewer", activity: "Viewing disk use", needsAllStacks: true },
+  expiries: { role: "viewer", activity: "Viewing what expires", needsAllStacks: true },
   logs: { role: "deployer", activity: "Reading logs" },
   environment: { role: "deployer", activity: "Reading private values" },
   deploy: { role: "deployer", activity: "Deploying" },

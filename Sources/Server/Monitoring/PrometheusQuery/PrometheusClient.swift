@@ -15,7 +15,8 @@ package final class PrometheusClient: Sendable {
 
     private let http: HTTPClient
     private let request: HTTPClientRequest
-    private let timeout: Duration
+    private let settings: PrometheusSettings
+    private var timeout: Duration { settings.timeout }
 
     package init(_ settings: PrometheusSettings) throws(SwarmError) {
         guard let endpoint = settings.endpoint else {
@@ -27,7 +28,7 @@ package final class PrometheusClient: Sendable {
         request.headers = ["User-Agent": "swarmd"]
         for (name, value) in settings.headers { request.headers.replaceOrAdd(name: name, value: value) }
         request.headers.replaceOrAdd(name: "Content-Type", value: "application/x-www-form-urlencoded")
-        (self.request, timeout) = (request, settings.timeout)
+        (self.request, self.settings) = (request, settings)
         http = .make(tls: try settings.tls(), allowsHTTP2: true, isTraced: false)
     }
 
@@ -68,6 +69,7 @@ package final class PrometheusClient: Sendable {
         var request: HTTPClientRequest = request
         request.body = .bytes(ByteBuffer(string: "timeout=\(timeout / .seconds(1))&query=\(Self.escaped(query))"))
         do {
+            if settings.caFile != nil { request.tlsConfiguration = try settings.tls() }
             let (status, body) = try await http.fetch(request, limit: Self.maximumResponseBytes)
             return .success(try QueryResponse.total(status: status, body: body))
         } catch let error as SwarmError {

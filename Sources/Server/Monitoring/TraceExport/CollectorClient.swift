@@ -13,7 +13,8 @@ final class CollectorClient: Sendable {
 
     private let http: HTTPClient
     private let request: HTTPClientRequest
-    private let timeout: Duration
+    private let settings: TraceSettings
+    private var timeout: Duration { settings.timeout }
 
     init(_ settings: TraceSettings, url: CollectorURL) throws(SwarmError) {
         var request = HTTPClientRequest(url: url.text)
@@ -21,7 +22,7 @@ final class CollectorClient: Sendable {
         request.headers = ["User-Agent": "swarmd"]
         for (name, value) in settings.headers { request.headers.replaceOrAdd(name: name, value: value) }
         request.headers.replaceOrAdd(name: "Content-Type", value: "application/x-protobuf")
-        (self.request, timeout) = (request, settings.timeout)
+        (self.request, self.settings) = (request, settings)
         http = .make(tls: try Self.tls(settings), allowsHTTP2: true, isTraced: false)
     }
 
@@ -36,6 +37,7 @@ final class CollectorClient: Sendable {
         var request = request
         request.body = .bytes(ByteBuffer(bytes: body))
         do {
+            if settings.caFile != nil || settings.keyFile != nil { request.tlsConfiguration = try Self.tls(settings) }
             let response = try await http.execute(request, deadline: .distantFuture)
             // The status stands even if the body is too large or is cut off.
             let answer = try? await response.body.collect(upTo: Self.answerBytesMax)

@@ -1,4 +1,5 @@
 import ContainerdRuntime
+import Diagnostics
 import DockerAPI
 import EngineHTTP
 import LinuxNetwork
@@ -52,6 +53,8 @@ protocol DaemonFeature: Sendable {
     /// Its part of `swarmctl doctor`.
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding]
     func addMetrics(to page: inout MetricsPage)
+    /// Its certificates and credentials that end on a date. `doctor`, the dashboard and the metrics warn of them.
+    func expiries() async -> [Expiry]
 
     /// Runs every ``LocalNode/maintenanceInterval``.
     func tick()
@@ -85,6 +88,7 @@ extension DaemonFeature {
     func admit(_ request: ContainerRequest, images: any ImageStore) async -> ContainerRequest { request }
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] { [] }
     func addMetrics(to page: inout MetricsPage) {}
+    func expiries() async -> [Expiry] { [] }
     func tick() {}
     func didStep() {}
     func didReplay(_ commit: Commit) {}

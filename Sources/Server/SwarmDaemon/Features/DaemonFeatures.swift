@@ -32,6 +32,7 @@ enum DaemonFeatures {
         DiskUsageRoute.self,
         LogSearchFeature.self,
         SignInFeature.self,
+        ExpiryFeature.self,
         DoctorFeature.self,
         DataPathFeature.self,
         HostPortsFeature.self,

@@ -47,6 +47,7 @@ actor MetricsScraper {
             hasNewestBegun = true
             var page = await Self.collect(context, driver)
             for feature in features { await feature.addMetrics(to: &page) }
+            ExpiryFeature.add(await ExpiryFeature.list(of: features, context.clock), to: &page)
             return page
         }
         (newest, hasNewestBegun) = (collection, false)

@@ -1,5 +1,7 @@
+import ClusterSecurity
 import Consensus
 import Dispatching
+import LibCrypto
 import Store
 import SwarmCore
 import SwarmModel
@@ -24,6 +26,10 @@ struct NodeView {
     var store: ObjectStore { driver.store }
     var assignedTasks: TaskList { driver.assignedTasks }
     var advertisedLevels: [ObjectID: FeatureLevel] { driver.machine?.advertisedLevels ?? [:] }
+    /// This node's certificate with its chain, and the roots that it trusts.
+    var certificates: (chain: [X509Certificate], roots: [X509Certificate])? {
+        driver.session.map { ($0.identity.chain, $0.identity.trust.roots) }
+    }
     var managers: ManagerClient { ManagerClient(driver: driver) }
 
     func containerID(ofTask id: ObjectID) -> String? { driver.machine?.agent.containerID(ofTask: id) }

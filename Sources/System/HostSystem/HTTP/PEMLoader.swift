@@ -1,13 +1,12 @@
-package import NIOSSL
-import SwarmCore
+import NIOSSL
 
-/// Loads the certificates and keys that users name. The TLS library's own loaders read only UTF-8, and skip a block
+/// Parses the certificates and keys that users name. The TLS library's own loaders read only UTF-8, and skip a block
 /// that follows a byte order mark.
-package enum PEMLoader {
-    package static func certificates(_ path: String) throws -> [NIOSSLCertificate] {
+enum PEMLoader {
+    static func certificates(in text: String) throws -> [NIOSSLCertificate] {
         var blocks: [[UInt8]] = []
         var isCertificate = false
-        for line in try UserFile.text(path).text.utf8.split(separator: 0x0a) {
+        for line in text.utf8.split(separator: 0x0a) {
             if line.starts(with: "-----BEGIN ".utf8) {
                 isCertificate = Substring(line).contains("CERTIFICATE-----")
                 if isCertificate { blocks.append([]) }
@@ -19,7 +18,7 @@ package enum PEMLoader {
         return try blocks.flatMap(NIOSSLCertificate.fromPEMBytes)
     }
 
-    package static func key(_ path: String) throws -> NIOSSLPrivateKey {
-        try NIOSSLPrivateKey(bytes: Array(try UserFile.text(path).text.utf8) + [0x0a], format: .pem)
+    static func key(in text: String) throws -> NIOSSLPrivateKey {
+        try NIOSSLPrivateKey(bytes: Array(text.utf8) + [0x0a], format: .pem)
     }
 }

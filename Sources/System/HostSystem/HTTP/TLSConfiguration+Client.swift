@@ -18,19 +18,16 @@ extension TLSConfiguration {
 
     /// Trusts the CAs in a file instead of the system's.
     package mutating func trust(only file: String) throws(TLSFileError) {
-        trustRoots = .certificates(try Self.load(file, PEMLoader.certificates))
+        trustRoots = .certificates(try TLSFileCache.shared.read(file).certificates)
     }
 
     package mutating func trust(also file: String) throws(TLSFileError) {
-        additionalTrustRoots.append(.certificates(try Self.load(file, PEMLoader.certificates)))
+        additionalTrustRoots.append(.certificates(try TLSFileCache.shared.read(file).certificates))
     }
 
     package mutating func present(certificate: String, key: String) throws(TLSFileError) {
-        certificateChain = try Self.load(certificate, PEMLoader.certificates).map { .certificate($0) }
-        privateKey = .privateKey(try Self.load(key, PEMLoader.key))
-    }
-
-    private static func load<Value>(_ path: String, _ read: (String) throws -> Value) throws(TLSFileError) -> Value {
-        do { return try read(path) } catch { throw TLSFileError(path: path, cause: "\(error)") }
+        let pair: TLSFileCache.Contents = try TLSFileCache.shared.read(certificate, key: key)
+        certificateChain = pair.certificates.map { .certificate($0) }
+        privateKey = pair.key.map { .privateKey($0) }
     }
 }

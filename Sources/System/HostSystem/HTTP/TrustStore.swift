@@ -11,6 +11,16 @@ package struct TrustStore: Sendable {
 
     package init(directories: [String] = Self.defaultDirectories) { self.directories = directories }
 
+    /// The CA files and client certificates of all servers.
+    package var files: [(path: String, key: String?)] {
+        func paths(in directory: String) -> [String] { SystemFile.names(in: directory).map { directory + "/" + $0 } }
+        var known: Set<Substring?> = []
+        return directories.flatMap(paths).flatMap { folder -> [String] in
+            let files: [String] = paths(in: folder)
+            return !files.isEmpty && known.insert(folder.split(separator: "/").last).inserted ? files : []
+        }.compactMap { $0.hasSuffix(".crt") ? ($0, nil) : $0.hasSuffix(".cert") ? ($0, $0.dropLast(5) + ".key") : nil }
+    }
+
     /// The TLS settings for one registry. Files are read anew, so that a new certificate needs no restart.
     ///
     /// `verifies` is false for a registry that the operator called insecure.

@@ -92,6 +92,40 @@ certificate_role other | finds 'has no role' || fail "the default role does not 
 https_status '/info?[1-100]' -H 'Authorization: Bearer x' | finds 429 || fail "failures are not limited"
 accepts_operator || fail "failures lock a valid token out"
 
+echo "-- what expires, and renewed files"
+expiring() { ctl doctor --cluster --wait 0s --format json | jq -r '.Findings[] | select(.Expiry) | .Message' || true; }
+kinds() {
+  curl -s --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" http://engine/swarmd/expiries |
+    jq -r '[.Expiries[] | select(.State != "ok") | .Kind] | unique | join(" ")'
+}
+is "the warnings about credentials that are meant to be short" "" "$(kinds)"
+before=$(task)
+cp "$files/ca.pem" "$files/old-ca.pem"
+key[-1]=10
+openssl req -x509 "${key[@]}" -subj /CN=next -keyout "$files/ca.key" -out "$files/next.pem" 2>/dev/null
+cat "$files/next.pem" >>"$files/ca.pem"
+for name in new-server bot; do
+  openssl req -x509 "${key[@]}" -subj "/CN=$name" -CA "$files/next.pem" -CAkey "$files/ca.key" \
+    -addext subjectAltName=IP:198.18.0.14 -keyout "$files/$name.key" -out "$files/$name.pem" 2>/dev/null
+done
+cp "$files/new-server.pem" "$files/server.pem"
+is_reported() { cluster logs 4 | finds 'server.key is not the key of'; }
+eventually 10 "the warning about a certificate without its key" is_reported
+is "the old certificate meanwhile" 200 "$(https_status /_ping --cacert "$files/old-ca.pem")"
+is "a client of the new CA" deployer "$(certificate_role bot)"
+ctl token create -q --role viewer --expires 240h tokens-ending >/dev/null
+said=$(expiring)
+for text in "node4: the API's certificate.*is not the key of" "node4: the clients' CA" 'client certificate "bot"' \
+  "token tokens-ending expires on .*, in 10 days"; do
+  finds "$text" <<<"$said" || fail "doctor does not say '$text': $said"
+done
+cp "$files/new-server.key" "$files/server.key"
+is_renewed() { [ "$(https_status /_ping --cacert "$files/next.pem")" = 200 ]; }
+eventually 10 "the renewed certificate" is_renewed
+ctl token rm tokens-ending >/dev/null
+is "what is still near its end" "client-ca client-certificate server-certificate" "$(kinds)"
+is "the task after the renewal" "$before" "$(task)"
+
 echo "-- dial-stdio"
 is "the role behind dial-stdio" viewer "$(printf 'GET /swarmd/whoami HTTP/1.0\r\n\r\n' |
   as "$viewer" ctl system dial-stdio | tail -1 | jq -r .Role)"

@@ -22,7 +22,7 @@ import Testing
         let path: String = FileManager.default.temporaryDirectory.path + "/pem-\(UUID().uuidString)"
         try Data(bytes).write(to: URL(filePath: path))
         defer { try? FileManager.default.removeItem(atPath: path) }
-        return try PEMLoader.certificates(path).count
+        return try TLSFileCache().read(path).certificates.count
     }
 
     @Test(arguments: ["\n", "\r\n", "\r"])

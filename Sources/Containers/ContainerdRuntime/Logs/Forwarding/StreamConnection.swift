@@ -32,29 +32,22 @@ final class StreamConnection: CollectorConnection {
 
     /// The files are read for each connection, so a renewed certificate needs no restart.
     static func tlsContext(_ files: Collector.TLSFiles) throws(SwarmError) -> NIOSSLContext {
-        func load<Value>(_ option: String, _ path: String?, _ read: (String) throws -> Value) throws(SwarmError)
-            -> Value
-        {
-            guard let path else {
-                throw SwarmError(.invalidArgument, "syslog-tls-cert and syslog-tls-key must be set together")
-            }
-            do { return try read(path) } catch {
-                throw SwarmError(.invalidArgument, "\(option): \(path) is not a readable PEM file on this node")
-            }
-        }
         var configuration = TLSConfiguration.client()
         configuration.shutdownTimeout = .seconds(1)
-        if files.skipsVerification {
-            configuration.certificateVerification = .none
-        } else if files.authority != nil {
-            let authorities = try load("syslog-tls-ca-cert", files.authority, PEMLoader.certificates)
-            configuration.additionalTrustRoots = [.certificates(authorities)]
+        guard (files.certificate == nil) == (files.key == nil) else {
+            throw SwarmError(.invalidArgument, "syslog-tls-cert and syslog-tls-key must be set together")
         }
-        if files.certificate != nil || files.key != nil {
-            let chain = try load("syslog-tls-cert", files.certificate, PEMLoader.certificates)
-            configuration.certificateChain = chain.map { .certificate($0) }
-            let key = try load("syslog-tls-key", files.key, PEMLoader.key)
-            configuration.privateKey = .privateKey(key)
+        if files.skipsVerification { configuration.certificateVerification = .none }
+        do throws(TLSFileError) {
+            if let authority = files.authority, !files.skipsVerification { try configuration.trust(also: authority) }
+            if let certificate = files.certificate, let key = files.key {
+                try configuration.present(certificate: certificate, key: key)
+            }
+        } catch {
+            let option: String =
+                error.path == files.authority ? "ca-cert" : error.path == files.certificate ? "cert" : "key"
+            throw SwarmError(
+                .invalidArgument, "syslog-tls-\(option): \(error.path) is not a readable PEM file on this node")
         }
         do { return try NIOSSLContext(configuration: configuration) } catch {
             throw SwarmError(.invalidArgument, "the TLS files cannot be used together", cause: "\(error)")

@@ -1,10 +1,12 @@
 import APITypes
 import ClusterSecurity
 import Dashboard
+import Diagnostics
 import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import HostSystem
+import LibCrypto
 import Logging
 import NIOHTTP1
 import NIOSSL
@@ -16,6 +18,8 @@ final class DashboardServer: DaemonFeature {
     nonisolated static let settings: [DaemonSetting] = DashboardSettings.rows
     /// A browser opens up to six connections.
     private static let maximumClients = 1024
+    /// A start renews the self-signed certificate a month earlier.
+    private static let renewalLead: Duration = .seconds(60 * 86_400)
 
     private struct Site: Encodable {
         var url: String
@@ -28,6 +32,8 @@ final class DashboardServer: DaemonFeature {
     private let routes: DashboardRoutes
     /// Of the self-signed certificate, if one is in use.
     private var fingerprint: String?
+    private var selfSigned: (tls: ServerTLS, term: Expiry.Term)?
+    private var renewalFailure: (cause: String, retryAt: Instant)?
     private var files: () -> [String: String] = { [:] }
 
     nonisolated static func validate(_ configuration: DaemonConfiguration) throws(SwarmError) {
@@ -76,8 +82,9 @@ final class DashboardServer: DaemonFeature {
         }
         let tls = try tlsContext()
         var listener = Listener(
-            .tcp(host: address.host, port: address.port), tls: tls, router: router,
+            .tcp(host: address.host, port: address.port), router: router,
             commonHeaders: headers + DashboardSite.headers, logger: context.logger)
+        if let tls { listener.tls = { tls.context } }
         listener.maximumClients = Self.maximumClients
         listener.isOptional = true
         listener.frontend = DashboardSite(files: files(), usesTLS: tls != nil, publicOrigin: settings.url)
@@ -89,12 +96,33 @@ final class DashboardServer: DaemonFeature {
         return listener
     }
 
-    private func tlsContext() throws(SwarmError) -> NIOSSLContext? {
+    func tick() {
+        guard let term = selfSigned?.term else { return }
+        let now: Timestamp = context.clock.timestamp()
+        guard now < term.start || now + Self.renewalLead > term.end,
+            renewalFailure.map({ $0.retryAt <= context.clock.now() }) ?? true
+        else { return }
+        do {
+            _ = try useSelfSigned()
+            renewalFailure = nil
+            context.logger.info(
+                "the dashboard's certificate was renewed", metadata: ["certificate.sha256": "\(fingerprint ?? "")"])
+        } catch { renewalFailure = ("\(error)", context.clock.now() + .seconds(60)) }
+    }
+
+    func expiries() async -> [Expiry] {
+        guard let term = selfSigned?.term else { return [] }
+        var expiry = Expiry(.dashboardCertificate, "dashboard", "the dashboard's self-signed certificate", term)
+        expiry.cause = renewalFailure?.cause
+        return [expiry]
+    }
+
+    private func tlsContext() throws(SwarmError) -> ServerTLS? {
         switch settings.security(api: context.configuration.tls) {
         case .plain: return nil
         case .files(let certificate, let key):
             do {
-                return try Self.tlsContext(PEMLoader.certificates(certificate), PEMLoader.key(key))
+                return try ServerTLS(ServerTLS.Files(certificate: certificate, key: key), logger: context.logger)
             } catch {
                 throw SwarmError(
                     .invalidArgument,
@@ -102,23 +130,21 @@ final class DashboardServer: DaemonFeature {
                         + "certificate and its key", cause: "\(error)")
             }
         case .selfSigned:
-            do {
-                let own = try selfSignedCertificate()
-                fingerprint = own.fingerprint
-                return try Self.tlsContext(
-                    [NIOSSLCertificate(bytes: own.der, format: .der)], NIOSSLPrivateKey(bytes: own.key, format: .der))
-            } catch {
+            do { return try useSelfSigned() } catch {
                 throw SwarmError(.internal, "cannot create the dashboard's certificate", cause: "\(error)")
             }
         }
     }
 
-    private static func tlsContext(_ chain: [NIOSSLCertificate], _ key: NIOSSLPrivateKey) throws -> NIOSSLContext {
-        guard !chain.isEmpty else { throw SwarmError(.invalidArgument, "there is no certificate") }
-        var tls = TLSConfiguration.makeServerConfiguration(
-            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-        (tls.minimumTLSVersion, tls.applicationProtocols) = (.tlsv12, ["http/1.1"])
-        return try NIOSSLContext(configuration: tls)
+    private func useSelfSigned() throws -> ServerTLS {
+        let own = try selfSignedCertificate()
+        let chain = [try NIOSSLCertificate(bytes: own.der, format: .der)]
+        let key = try NIOSSLPrivateKey(bytes: own.key, format: .der)
+        try selfSigned?.tls.replace(chain: chain, key: key)
+        let tls: ServerTLS = try selfSigned?.tls ?? ServerTLS(chain: chain, key: key)
+        selfSigned = (tls, try X509Certificate(der: own.der).term)
+        fingerprint = own.fingerprint
+        return tls
     }
 
     private func selfSignedCertificate() throws -> SelfSignedCertificate {

@@ -32,9 +32,12 @@ final class ClusterDoctor: Sendable {
                 throw SwarmError(.unavailable, error.message)
             }
             defer { place.release() }
-            let report = try await doctor.run(
+            var report = try await doctor.run(
                 wait: wait(request.value("wait")), node: request.value("node"),
                 asManager: request.value("role") == "manager")
+            if request.value("node") == nil {
+                report.findings += await ExpiryFeature.list(api, for: request.principal, ofAllNodes: true).findings
+            }
             return try .report(report)
         }
     }

@@ -1,3 +1,4 @@
+import Diagnostics
 import Dispatching
 import EngineHTTP
 import HostSystem
@@ -17,11 +18,15 @@ enum DoctorRoute {
     private static let runtimeTimeout: Duration = .seconds(5)
 
     static func add(to router: inout Router, _ api: NodeAPI) {
-        router.on(.GET, "/swarmd/doctor", access: .operator) { _ in
-            try .report(await report(api))
+        router.on(.GET, "/swarmd/doctor", access: .operator) { request in
+            let expiries = await ExpiryFeature.list(api, for: request.principal, ofAllNodes: false)
+            var report = try await report(api)
+            report.findings += expiries.findings
+            return try .report(report)
         }
     }
 
+    /// Leaves out the expiries, which a manager gathers from all nodes as one list.
     static func report(_ api: NodeAPI) async throws -> DoctorReport {
         var (state, findings) = (await state(of: api), [Finding]())
         for feature in api.node.features { findings += await feature.diagnose(&state, api) }

@@ -14,6 +14,7 @@ import Telemetry
 
 /// The HTTPS edge: managers know its routes, the leader orders its certificates, and each node feeds its own Traefik.
 struct EdgeFeature: DaemonFeature {
+    private let clock: any NodeClock
     private let view: NodeView
     private let store: EdgeStore
     private let agent: EdgeAgent
@@ -22,6 +23,7 @@ struct EdgeFeature: DaemonFeature {
 
     init(_ node: NodeParts) {
         (view, store) = (node.view, EdgeStore(node.context, node.view))
+        clock = node.context.clock
         agent = EdgeAgent(node.context, node.view, store)
         issuer = EdgeIssuer(node.context, node.view, store)
         refusals = RefusalRecorder(node, store)
@@ -95,6 +97,35 @@ struct EdgeFeature: DaemonFeature {
         else { return findings }
         return findings
             + [.problem(.runtime, "the edge gets no certificates while this node leads", remedy: "apt install lego")]
+    }
+
+    func expiries() async -> [Expiry] {
+        guard view.isManager, store.isEnabled else { return [] }
+        return await Self.expiries(in: store.state(), at: clock.timestamp())
+    }
+
+    @concurrent nonisolated static func expiries(in state: EdgeState, at now: Timestamp) async -> [Expiry] {
+        var all: [Expiry] = []
+        if let settings = state.settings, !settings.directory.isEmpty {
+            all = Expiry.bundle(
+                .acmeCA, "edge", "the CA certificate of the ACME server", .init(pem: settings.caCertificates), at: now)
+        }
+        var seen: Set<String> = []
+        for (name, host) in state.choice.hosts.sorted(by: { $0.key < $1.key }) {
+            guard let pair = host.pair, seen.insert(pair.fingerprint).inserted else { continue }
+            // There may be thousands of ordered ones, and their CA keeps its chain valid.
+            let terms: [Expiry.Term] =
+                host.isUploaded ? .init(pem: pair.chain) : [Expiry.Term(from: pair.notBefore, to: pair.notAfter)]
+            guard var expiry = Expiry.chain(.edgeCertificate, name, "the edge's certificate for \(name)", terms)
+            else { continue }
+            if let order = host.order, !host.isUploaded {
+                (expiry.isAutomatic, expiry.cause) = (true, state.certificates[order]?.error)
+                expiry.remedy =
+                    "remove the cause that `swarmctl edge ls` shows, and run `swarmctl edge certificate renew \(order)`"
+            }
+            all.append(expiry)
+        }
+        return all
     }
 
     func addMetrics(to page: inout MetricsPage) {

@@ -1,4 +1,6 @@
+import Diagnostics
 import EngineHTTP
+import LibCrypto
 import Reports
 import Store
 import SwarmCore
@@ -9,8 +11,9 @@ import Telemetry
 /// Certificates and tokens for the tasks of services with `container.identity`.
 struct IdentityFeature: DaemonFeature {
     private let identities: TaskIdentities
+    private let view: NodeView
 
-    init(_ node: NodeParts) { identities = node.tasks.identities }
+    init(_ node: NodeParts) { (identities, view) = (node.tasks.identities, node.view) }
 
     func addCalls(to calls: ClusterCallServer) {
         identities.issuer.add(to: calls)
@@ -26,26 +29,41 @@ struct IdentityFeature: DaemonFeature {
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
         let store: ObjectStore = api.snapshot()
-        return renewalFindings
+        return issueFindings
             + store.services.sorted.compactMap(ShortNameCheck(store).notice).map {
                 Finding.note(.policy, $0.problem, remedy: $0.remedy)
             }
     }
 
     /// They need no manager, whose absence is the usual cause.
-    private var renewalFindings: [Finding] {
-        let failing: [TaskIdentities.Report] = identities.reports.values.filter { $0.error != nil }
-        guard let first = failing.min(by: { ($0.lease?.expiresAt ?? .zero) < ($1.lease?.expiresAt ?? .zero) }) else {
-            return []
-        }
-        let end: String? = first.lease.map { Timestamp(nanoseconds: $0.expiresAt.seconds * 1_000_000_000).description }
-        let effect: String = end.map { "is valid until \($0) and cannot be renewed" } ?? "cannot be issued"
+    private var issueFindings: [Finding] {
+        let failing: [TaskIdentities.Report] = identities.reports.values.filter { $0.error != nil && $0.lease == nil }
+        guard let first = failing.min(by: { $0.name < $1.name }) else { return [] }
         let others: String = failing.count > 1 ? " (and \(failing.count - 1) more)" : ""
         return [
             .problem(
-                .daemon, "the identity of \(first.name)\(others) \(effect): \(first.error ?? "")",
+                .daemon, "the identity of \(first.name)\(others) cannot be issued: \(first.error ?? "")",
                 remedy: "let this node reach a manager that has a quorum, and check `swarmctl identity ls` there")
         ]
+    }
+
+    /// A task's identity lasts a day at most, so it is listed only while its renewal fails.
+    func expiries() async -> [Expiry] {
+        var all: [Expiry] = []
+        if view.isManager, let root = try? IdentityKeys.stored(in: view.store)?.current.root,
+            let term = try? X509Certificate(der: root).term
+        {
+            all.append(Expiry(.identityRoot, "swarm", "the root CA certificate of the services' identities", term))
+        }
+        let failing: [TaskIdentities.Report] = identities.reports.values.filter { $0.error != nil && $0.lease != nil }
+        guard let first = failing.min(by: { ($0.lease?.expiresAt ?? .zero) < ($1.lease?.expiresAt ?? .zero) }),
+            let lease = first.lease
+        else { return all }
+        let others: String = failing.count > 1 ? " (and \(failing.count - 1) more)" : ""
+        let term = Expiry.Term(from: lease.receivedAt, to: lease.expiresAt)
+        var expiry = Expiry(.taskIdentity, "tasks", "the identity of \(first.name)\(others)", term)
+        (expiry.cause, expiry.isFailing) = (first.error, true)
+        return all + [expiry]
     }
 
     func addMetrics(to page: inout MetricsPage) {

@@ -353,6 +353,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warn, host: late}
             exp_annotations: {summary: "The certificate of late is missing or expires soon. See `swarmctl edge ls`."}
+  - name: certificates near their end
+    interval: 1m
+    input_series:
+      - {series: 'swarmd_expiry_urgency{node="a", kind="swarm-root", name="swarm"}', values: 1x9}
+      - {series: 'swarmd_expiry_urgency{node="b", kind="swarm-root", name="swarm"}', values: 1x9}
+      - {series: 'swarmd_expiry_urgency{node="a", kind="client-ca", name="/ca.pem"}', values: 2x9}
+      - {series: 'swarmd_expiry_urgency{node="a", kind="task-identity", name="tasks"}', values: 2x9}
+      - {series: 'swarmd_expiry_urgency{node="a", kind="node-certificate", name="a"}', values: 0x9}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ExpiresSoon
+        exp_alerts:
+          - exp_labels: {severity: warn, kind: swarm-root, name: swarm}
+            exp_annotations: {summary: "The swarm-root swarm expires soon. Run `swarmctl doctor --cluster`."}
+      - eval_time: 6m
+        alertname: ExpiryUrgent
+        exp_alerts:
+          - exp_labels: {severity: page, kind: client-ca, name: /ca.pem}
+            exp_annotations: {summary: "Renew the client-ca /ca.pem now. Run `swarmctl doctor --cluster`."}
   - name: clients cannot reach a service whose tasks run
     interval: 1m
     input_series:
