@@ -57,6 +57,23 @@ import Testing
         #expect(CommandReference(try page("reference/commands.md")).problems(in: line).first == problem)
     }
 
+    /// The test above checks those of `swarmctl`.
+    @Test func `every default names a switch that exists, or says that it has none`() throws {
+        let settings = try page("reference/settings.md").inlineCode.map { "swarmd " + $0.prefix { $0 != " " } }
+        let options = try page("reference/extensions.md").inlineCode.map { "com.swarmd." + $0 }
+        let rows = try page("reference/defaults.md").prose.filter { $0.hasPrefix("| ") }.dropFirst()
+        #expect(!rows.isEmpty)
+        for row in rows {
+            let cell = String(try #require(row.split(separator: "|").last))
+            let switches = ManualPage(path: "", text: cell).inlineCode
+            #expect(!switches.isEmpty || cell.hasPrefix(" None"), "no switch in: \(row)")
+            for name in switches where !name.hasPrefix("swarmctl ") {
+                let start = name.split(separator: " ").prefix(2).joined(separator: " ")
+                #expect(settings.contains(start) || options.contains(name), "no such switch: \(name)")
+            }
+        }
+    }
+
     @Test func `every script, example and scenario in the manual exists`() {
         for page in pages {
             let words = (page.code + page.inlineCode).flatMap { line in
