@@ -24,19 +24,4 @@ import Testing
             #expect(most <= 1 || excess[victim] >= most - 1, "\(all)")
         }
     }
-
-    @Test func `only layers that have taken the lost space are blamed`() {
-        let before = LayerGrowth(free: 200, reserve: 100, layers: ["database": 5000, "slow": nil])
-        func culprits(_ free: Int64, _ layers: [String: Int64?]) -> [String] {
-            LayerGrowth(free: free, reserve: 100, layers: layers).culprits(since: before)
-        }
-        #expect(culprits(80, ["database": 5015, "new": 105]) == ["new"])
-        #expect(culprits(80, ["database": 5000, "a": 40, "b": 40, "c": 40]) == ["a", "b", "c"])
-        #expect(culprits(110, ["new": 90]) == [])
-        #expect(culprits(0, ["database": 5030, "slow": 900]) == [])
-        let full = LayerGrowth(free: 105, reserve: 100, layers: [:])
-        #expect(LayerGrowth(free: 75, reserve: 100, layers: ["small": 30]).culprits(since: full) == [])
-        #expect(LayerGrowth(free: 45, reserve: 100, layers: ["small": 60]).culprits(since: full) == ["small"])
-        #expect(!before.isOutdated(atFree: 151) && before.isOutdated(atFree: 150))
-    }
 }

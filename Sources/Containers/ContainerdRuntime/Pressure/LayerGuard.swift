@@ -18,7 +18,8 @@ package actor LayerGuard {
     /// By container.
     private var layers: [String: WritableLayer] = [:]
     private var cleaned: Set<String> = []
-    private var last: (bytes: LayerGrowth, inodes: LayerGrowth)?
+    private var bytes: LayerGrowth = LayerGrowth()
+    private var inodes: LayerGrowth = LayerGrowth()
     private var evicting: Set<String> = []
 
     package init(_ runtime: ContainerdRuntimeService, _ reclaimer: DiskReclaimer) {
@@ -32,19 +33,14 @@ package actor LayerGuard {
 
     /// Cheap unless the free space has changed much.
     package func check(_ seen: FreeSpace) async {
-        if let last, !last.bytes.isOutdated(atFree: seen.free.bytes), !last.inodes.isOutdated(atFree: seen.free.inodes)
-        {
-            return
-        }
+        guard bytes.isOutdated(atFree: seen.free.bytes) || inodes.isOutdated(atFree: seen.free.inodes) else { return }
         let sizes: [String: TreeSize?] = await measure()
         let space: FreeSpace = FreeSpace(at: runtime.imageDirectory) ?? seen
-        func growth(_ unit: (TreeSize) -> Int64) -> LayerGrowth {
-            LayerGrowth(free: unit(space.free), reserve: unit(space.reserve), layers: sizes.mapValues { $0.map(unit) })
-        }
-        let now = (bytes: growth(\.bytes), inodes: growth(\.inodes))
-        guard let before = exchange(&last, with: now) else { return }
-        for id in now.bytes.culprits(since: before.bytes) + now.inodes.culprits(since: before.inodes)
-        where evicting.insert(id).inserted {
+        let culprits: [String] =
+            bytes.record(free: space.free.bytes, reserve: space.reserve.bytes, layers: sizes.mapValues { $0?.bytes })
+            + inodes.record(
+                free: space.free.inodes, reserve: space.reserve.inodes, layers: sizes.mapValues { $0?.inodes })
+        for id in culprits where evicting.insert(id).inserted {
             Task {
                 await evict(id)
                 evicting.remove(id)
@@ -90,7 +86,7 @@ package actor LayerGuard {
         _ = await Deadline.value(within: Self.longestFreeze) { [reclaimer] in
             await reclaimer.run(in: disk) { $0.has($0.recoveryMark) }
         }
-        let hasRoom: Bool = FreeSpace(at: disk).map { $0.has($0.reserve) } != false
+        let hasRoom: Bool = FreeSpace(at: disk).map { !$0.isNearlyFull } != false
         if !hasRoom, let pid = entry.pid {
             await runtime.expectExit(of: id, for: .filledDisk)
             _ = ContainerProcess(pid: pid, containerID: id).signal(SIGKILL)

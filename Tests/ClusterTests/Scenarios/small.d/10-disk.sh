@@ -41,6 +41,13 @@ on_small files busybox:latest sh -c 'cd /tmp; seq 17000 | xargs touch; n=0; whil
 eventually 90 "the maker of files is killed" has_reasons files filled-disk
 eventually 30 "their files are gone" has_pressure ""
 
+echo "== a job may use the reserve"
+leave 40
+on_small scratch busybox:latest sh -c "head -c $((($(free) - 7) << 20)) /dev/zero >/file && sleep 1 && rm /file"
+has_completed() { [ "$(ctl service ps --format '{{.CurrentState}}' "$1" | cut -d' ' -f1)" = Complete ]; }
+eventually 30 "the job completes" has_completed scratch
+ctl service rm scratch >/dev/null
+
 echo "== a log beyond the disk's size, and the temporary files of ended tasks"
 ctl run --detach --name flood --log-opt max-size=1g busybox:latest sh -c "yes $(printf %0999d 0) | head -c 70000000; echo; echo end" >/dev/null
 has_ended() { [ "$(ctl logs --tail 1 flood)" = end ]; }

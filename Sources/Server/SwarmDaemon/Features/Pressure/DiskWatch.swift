@@ -37,7 +37,7 @@ actor DiskWatch {
         collector = ImageCollector(runtime, policy: context.configuration.registries.collection)
         await collector.join(context.disk, in: runtime.imageDirectory)
         context.disk.reclaimer.add(.temporaryFiles, in: runtime.imageDirectory) { [layers] in
-            await layers.deleteTemporaryFiles(until: $0)
+            if evicts { await layers.deleteTemporaryFiles(until: $0) }
         }
         context.disk.reclaimer.add(.taskLogs, in: data) { _ in
             try? await BlockingWork.run { runtime.logArchive.prune() }
@@ -54,7 +54,8 @@ actor DiskWatch {
             if evicts, let space = FreeSpace(at: directories[0]) {
                 if space.free != previous { await layers.check(space) }
                 if let previous,
-                    previous.bytes - space.free.bytes > 4 << 20 || previous.inodes - space.free.inodes > 200
+                    previous.bytes - space.free.bytes > min(4 << 20, space.reserve.bytes / 64)
+                        || previous.inodes - space.free.inodes > space.reserve.inodes / 50
                 {
                     fillsUntil = .now + .seconds(1)
                 }
