@@ -1,4 +1,6 @@
+import Execution
 import SwarmCore
+import SwarmModel
 import Testing
 
 @testable import ContainerdRuntime
@@ -47,6 +49,48 @@ import Testing
         ]
         #expect(ImageCollectionPolicy().candidates(among: images).map(\.id) == ["old", "pulled"])
         #expect(ImageCollectionPolicy().shouldStart(at: DiskUsage(usedBytes: 1, availableBytes: 9, inodePercent: 90)))
+    }
+
+    private static let (tag, pinned) = ("r.example/app:1", "r.example/app" + digest)
+
+    /// Each as `tag` or `digest`, with `+login` and `+exact`.
+    private func lookups(_ image: ImageCollectionPolicy.Image, _ uses: [String: ImageUse]?) -> [String]? {
+        ImageCollectionPolicy.lookups(beforeRemoving: image, uses: uses)?.map {
+            let kind: String = $0.reference.digest == nil ? "tag" : "digest"
+            return kind + ($0.usesLogin ? "+login" : "") + ($0.isExact ? "+exact" : "")
+        }
+    }
+
+    @Test func `a registry must confirm an image to whoever may want it again`() {
+        let use = ImageUse(isCurrent: true, hasLogin: false)
+        var image = image("id", [Self.tag, Self.pinned])
+        #expect(lookups(image, [:]) == ["tag+login", "digest+login"])
+        #expect(lookups(image, [Self.pinned: use]) == ["tag+login", "digest+exact"])
+        image.localNames = [Self.tag]
+        #expect(lookups(image, [:]) == ["tag+login+exact", "digest+login"])
+        (image.localNames, image.isPulledByTasks) = ([], true)
+        #expect(lookups(image, [:]) == [])
+        #expect(lookups(image, [Self.tag: ImageUse(isCurrent: false, hasLogin: true)]) == ["tag+login+exact"])
+        #expect(lookups(image, nil) == ["tag+exact", "digest+exact"])
+        #expect(lookups(image, ["id": use]) == nil)
+    }
+
+    @Test func `the copy of a tag stays while no manager is known to have it`() {
+        var copy = image("id", [Self.tag])
+        copy.isCopy = true
+        #expect(lookups(copy, [:]) == [])
+        #expect(lookups(copy, nil) == nil)
+        #expect(lookups(copy, [Self.tag: ImageUse(isCurrent: true, hasLogin: false)]) == nil)
+    }
+
+    @Test func `what a service names goes last`() {
+        let images = ["current", "revision", "old", "older"].map { image($0, [$0]) }
+        let uses = [
+            "current": ImageUse(isCurrent: true, hasLogin: false),
+            "revision": ImageUse(isCurrent: false, hasLogin: false),
+        ]
+        let order = ImageCollectionPolicy.inOrderOfRemoval(images, uses: uses).map(\.id)
+        #expect(order == ["old", "older", "revision", "current"])
     }
 
     @Test func `an image that was used during a pass is not removed`() async throws {

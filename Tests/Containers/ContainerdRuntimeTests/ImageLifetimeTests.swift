@@ -1,3 +1,4 @@
+import Execution
 import FoundationEssentials
 import Glibc
 import Logging
@@ -6,6 +7,19 @@ import SwarmCore
 import Testing
 
 @testable import ContainerdRuntime
+
+/// A swarm whose services name these images, or whose managers do not answer.
+private struct Services: ImagePeers {
+    let named: [String]?
+
+    func locate(_ key: ImageKey, thorough: Bool) -> ImageLocation? { nil }
+    func read(_ request: BlobRead, viaManager: Bool) -> [UInt8] { [] }
+    func objections(to removal: ImageRemovalQuery) -> [String: String] { [:] }
+    func uses(of query: ImageUseQuery) -> [String: ImageUse]? {
+        let use = ImageUse(isCurrent: true, hasLogin: false)
+        return named.map { Dictionary($0.flatMap(query.matches).map { ($0, use) }) { $1 } }
+    }
+}
 
 /// Moved tags and image collection, with Debian's docker-registry and a containerd of the test's own.
 @Suite(.serialized, .enabled(if: getuid() == 0 && RegistryFixture.isInstalled, "needs root and docker-registry"))
@@ -72,21 +86,33 @@ struct ImageLifetimeTests {
         }
     }
 
-    @Test func `collection removes only what the registry still has`() async throws {
+    @Test func `collection removes what nobody wants, and what can be pulled again`() async throws {
         try await withService { service, registry in
             var ids: [String: String] = [:]
-            for name in ["unused", "running", "deleted", "retagged"] {
+            for name in ["unused", "running", "expired", "retagged", "named", "moved", "by-id", "by-hand"] {
                 try push(name, as: name, to: registry)
                 ids[name] = try await ensure("\(registry.host)/\(name)", service)
             }
+            for try await _ in service.pull("\(registry.host)/by-hand", registryAuth: nil) {}
             ids["imported"] = try await importImage("\(registry.host)/unused:local", into: service)
             try await service.tag("\(registry.host)/retagged", as: "\(registry.host)/retagged:mine")
-            try FileManager.default.removeItem(atPath: registry.storage + "/repositories/deleted")
+            try push("newer", as: "moved", to: registry)
+            for name in ["expired", "named", "by-hand"] {
+                try FileManager.default.removeItem(atPath: registry.storage + "/repositories/" + name)
+            }
             let inUse: Set = [try #require(ids["running"])]
-            #expect(await collector(service, percent: 80, inUse: inUse).collect(untilLowThreshold: true) == 0)
-            #expect(await collector(service, percent: 90, inUse: inUse).collect(untilLowThreshold: true) == 1)
-            let left = Set(try await service.list().map(\.id))
-            #expect(ids.filter { !left.contains($0.value) }.map(\.key) == ["unused"])
+            func removed(percent: UInt64, named: [String]?) async throws -> [String] {
+                await service.setPeers(Services(named: named))
+                await collector(service, percent: percent, inUse: inUse).collect(untilLowThreshold: true)
+                let left = Set(try await service.list().map(\.id))
+                return ids.filter { !left.contains($0.value) }.map(\.key).sorted()
+            }
+            let shortID = String(try #require(ids["by-id"]).dropFirst(7).prefix(12))
+            let named = ["\(registry.host)/named", "\(registry.host)/moved", shortID]
+            #expect(try await removed(percent: 80, named: []) == [])
+            #expect(try await removed(percent: 90, named: named) == ["expired", "unused"])
+            #expect(try await removed(percent: 90, named: nil) == ["by-id", "expired", "unused"])
+            #expect(try await removed(percent: 90, named: []) == ["by-id", "expired", "moved", "named", "unused"])
         }
     }
 

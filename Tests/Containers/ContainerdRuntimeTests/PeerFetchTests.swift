@@ -47,6 +47,7 @@ private final class Holders: ImagePeers {
     }
 
     func objections(to removal: ImageRemovalQuery) -> [String: String] { [:] }
+    func uses(of query: ImageUseQuery) -> [String: ImageUse]? { [:] }
 }
 
 @Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(3))) struct PeerFetchTests {

@@ -22,6 +22,7 @@ struct CallRightsTests {
     ]
     private static let forNodes: Set = [
         "audit.report", "encryption.keys", "images.authorize", "images.locate", "images.read", "images.removal",
+        "images.uses",
     ]
     private static let forStoredNodes: Set = [
         "access.table", "ca.renew", "gossip.keys", "images.check", "images.policies", "node.announce",

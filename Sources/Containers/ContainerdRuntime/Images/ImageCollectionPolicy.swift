@@ -1,3 +1,4 @@
+import Execution
 import SwarmCore
 import SwarmModel
 
@@ -36,12 +37,26 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
         var buildNames: Int = 0
         var created: Timestamp = .zero
         var digestsBeforePush: Set<String> = []
+        var isPulledByTasks: Bool = false
+        /// The names that no pull has given it.
+        var localNames: Set<String> = []
+        /// Of its manifests and indexes.
+        var digests: Set<String> = []
 
         var isUntaggedBuild: Bool { buildNames == names.count }
 
         var references: [ImageReference] {
             names.filter { $0 != id && !digestsBeforePush.contains($0) }.compactMap { ImageReference($0) }
         }
+    }
+
+    /// A name that its registry must confirm before the image may go.
+    struct Lookup: Sendable, Equatable {
+        var reference: ImageReference
+        /// Whether the last login for the repository may be sent. The node's own logins always are.
+        var usesLogin: Bool
+        /// Whether the name must still stand for this image.
+        var isExact: Bool
     }
 
     package init() {}
@@ -58,6 +73,33 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
         let latest: Set<String> = Self.latestBuilds(among: images)
         return unused.filter { $0.isUntaggedBuild && !latest.contains($0.id) }
             + unused.filter { $0.isCopy || $0.buildNames == 0 && Self.isFromRegistries($0) }
+    }
+
+    /// What shows that whoever may want a candidate can get it again. Nil if it must stay.
+    ///
+    /// `uses` is nil if no manager could say. Any name may then be that of a service without a login.
+    static func lookups(beforeRemoving image: Image, uses: [String: ImageUse]?) -> [Lookup]? {
+        // The nodes that keep the copies of these decide for themselves, but no worker counts as a keeper of a tag.
+        if image.isCopy || image.isUntaggedBuild {
+            let tags: [String] = image.names.filter { !ImageService.isNameless($0) }
+            return tags.contains { uses == nil || uses?[$0] != nil } ? nil : []
+        }
+        guard let uses else { return image.references.map { Lookup(reference: $0, usesLogin: false, isExact: true) } }
+        guard uses[image.id] == nil else { return nil }
+        return image.references.compactMap { reference in
+            let name: String = ImageKey(reference.canonical)?.name ?? reference.canonical
+            if let use = uses[name] { return Lookup(reference: reference, usesLogin: use.hasLogin, isExact: true) }
+            if image.isPulledByTasks { return nil }
+            return Lookup(reference: reference, usesLogin: true, isExact: image.localNames.contains(name))
+        }
+    }
+
+    /// Those that nothing names first, and those that a service names now last.
+    static func inOrderOfRemoval(_ candidates: [Image], uses: [String: ImageUse]?) -> [Image] {
+        func rank(_ image: Image) -> Int {
+            image.names.compactMap { uses?[$0] }.map { $0.isCurrent ? 2 : 1 }.max() ?? 0
+        }
+        return (0...2).flatMap { level in candidates.filter { rank($0) == level } }
     }
 
     /// The latest build of each name may be waiting for its deployment. One from the cache has an old date.

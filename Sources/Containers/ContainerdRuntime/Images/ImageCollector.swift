@@ -1,12 +1,14 @@
+import Execution
 package import HostSystem
+import LibCrypto
 import Logging
 import RegistryClient
 import SwarmCore
 import SwarmModel
 
-/// Removes unused images when their disk fills. An image is removed only after its registry has confirmed every one of
-/// its names, so that nothing is lost that cannot be pulled again. A superseded build or a copy from another node is
-/// removed unless the swarm needs it here.
+/// Removes unused images when their disk fills. What tasks have pulled, and nothing names any more, simply goes. Any
+/// other image goes only after its registry has confirmed it to whoever may want it again. A superseded build or a copy
+/// from another node is removed unless the swarm needs it here.
 package struct ImageCollector: Sendable {
     private let images: ImageService
     private let policy: ImageCollectionPolicy
@@ -68,13 +70,21 @@ package struct ImageCollector: Sendable {
             try await passes.pass("") { () async throws(SwarmError) in
                 let start = ContinuousClock.now
                 var unreachable: Set<String> = []
-                for image in policy.candidates(among: try await inventory(at: start)) {
+                let candidates = policy.candidates(among: try await inventory(at: start))
+                let logins: [String: String] = await logins(for: candidates)
+                let known: [String: ImageUse]? = await uses(of: candidates, logins)
+                for image in ImageCollectionPolicy.inOrderOfRemoval(candidates, uses: known) {
                     if Task.isCancelled || isEnough() { break }
-                    let isSafe =
-                        try await image.isCopy || image.isUntaggedBuild
-                        ? isSpare(image) : canPullAgain(image, &unreachable)
-                    guard isSafe else { continue }
-                    if !image.digestsBeforePush.isEmpty, try await !isSpare(image) { continue }
+                    guard let lookups = ImageCollectionPolicy.lookups(beforeRemoving: image, uses: known),
+                        await confirm(lookups, of: image, logins, &unreachable)
+                    else { continue }
+                    let isShared: Bool = image.isCopy || image.isUntaggedBuild || !image.digestsBeforePush.isEmpty
+                    if isShared, try await !isSpare(image) { continue }
+                    // A service may have been deployed since the pass began.
+                    let latest: [String: ImageUse]? = known == nil ? nil : await uses(of: [image], logins)
+                    guard ImageCollectionPolicy.lookups(beforeRemoving: image, uses: latest) == lookups else {
+                        continue
+                    }
                     if try await remove(image, unusedSince: start) { count += 1 }
                 }
             }
@@ -96,7 +106,9 @@ package struct ImageCollector: Sendable {
                     id: id, names: records.map(\.name), hasContainer: used.contains(id),
                     unusedFor: await images.usage.unusedFor(id, at: time), isCopy: records.allSatisfy(\.origin.isPeer),
                     buildNames: records.count { $0.origin == .build && !earlier.contains($0.name) },
-                    created: records[0].created, digestsBeforePush: earlier))
+                    created: records[0].created, digestsBeforePush: earlier, isPulledByTasks: records.isPulledByTasks,
+                    localNames: Set(records.filter { $0.origin != .registry }.map(\.name)),
+                    digests: Set(records.map(\.targetDigest))))
         }
         return inventory
     }
@@ -105,14 +117,50 @@ package struct ImageCollector: Sendable {
         try await SharedImageStore(images).objections(toRemoving: Set(image.names)).isEmpty
     }
 
-    private func canPullAgain(_ image: ImageCollectionPolicy.Image, _ unreachable: inout Set<String>) async -> Bool {
-        for reference in image.references {
+    /// By repository.
+    private func logins(for candidates: [ImageCollectionPolicy.Image]) async -> [String: String] {
+        var logins: [String: String] = [:]
+        for reference in candidates.flatMap(\.references) {
+            logins[reference.repository] = await images.usage.registryAuth(for: reference.repository)
+        }
+        return logins
+    }
+
+    /// Nil if no manager could say.
+    private func uses(
+        of candidates: [ImageCollectionPolicy.Image], _ logins: [String: String]
+    ) async -> [String: ImageUse]? {
+        guard let peers = await images.peers else { return [:] }
+        var uses: [String: ImageUse] = [:]
+        for first in stride(from: 0, to: candidates.count, by: ImageUseQuery.maximumImages) {
+            var query: ImageUseQuery = ImageUseQuery()
+            for image in candidates[first...].prefix(ImageUseQuery.maximumImages) {
+                query.ids.insert(image.id)
+                query.names.formUnion(image.names)
+                if image.isCopy { query.copiedTags.formUnion(image.names.filter { !ImageService.isNameless($0) }) }
+                for repository in image.references.map(\.repository) {
+                    query.logins[repository] = logins[repository].map { SHA256.digest(of: Array($0.utf8)) }
+                }
+            }
+            guard let answer = await peers.uses(of: query) else { return nil }
+            uses.merge(answer) { $1 }
+        }
+        return uses
+    }
+
+    private func confirm(
+        _ lookups: [ImageCollectionPolicy.Lookup], of image: ImageCollectionPolicy.Image, _ logins: [String: String],
+        _ unreachable: inout Set<String>
+    ) async -> Bool {
+        for lookup in lookups {
+            let reference: ImageReference = lookup.reference
             guard !unreachable.contains(reference.domain) else { return false }
             do {
-                let auth = await images.usage.registryAuth(for: reference.repository)
-                _ = try await images.source(reference, registryAuth: auth).read { repository throws(SwarmError) in
-                    try await repository.resolve()
+                let auth: String? = lookup.usesLogin ? logins[reference.repository] : nil
+                let digest: String = try await images.source(reference, registryAuth: auth).read {
+                    repository throws(SwarmError) in try await repository.resolve().digest
                 }
+                if lookup.isExact, !image.digests.contains(digest) { return false }
             } catch {
                 if error.isRegistryOutage { unreachable.insert(reference.domain) }
                 images.logger.debug(

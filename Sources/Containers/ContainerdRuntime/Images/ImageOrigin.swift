@@ -37,7 +37,24 @@ enum ImageOrigin: Sendable, Equatable {
     var tagOwner: String? { if case .peer(let owner) = self { owner } else { nil } }
 }
 
+/// Who brought a name from a registry, or to it. It is kept in a label, which earlier releases did not write.
+enum ImagePuller: String, Sendable {
+    case task, user
+
+    static let label: String = "com.swarmd.pulled-by"
+}
+
+extension Containerd_Services_Images_V1_Image {
+    var puller: ImagePuller? { labels[ImagePuller.label].flatMap(ImagePuller.init) }
+}
+
 extension [ResolvedImage] {
+    /// Whether only tasks have pulled this image. Without a label, a name counts as a task's if it is a digest, which
+    /// is how services name their images.
+    var isPulledByTasks: Bool {
+        allSatisfy { $0.origin == .registry && ($0.puller == .task || $0.puller == nil && $0.name.contains("@")) }
+    }
+
     /// Of one image's names: the digests from before a push compressed it. Services may be pinned to them, but the
     /// registry does not have them.
     var digestsBeforePush: Set<String> {

@@ -15,13 +15,19 @@ extension ImageService {
     package nonisolated func pull(
         _ reference: String, registryAuth: String?
     ) -> AsyncThrowingStream<ImageProgress, any Error> {
+        pull(reference, registryAuth: registryAuth, by: .user)
+    }
+
+    nonisolated func pull(
+        _ reference: String, registryAuth: String?, by puller: ImagePuller
+    ) -> AsyncThrowingStream<ImageProgress, any Error> {
         do throws(SwarmError) {
             guard let parsed = ImageReference(reference) else {
                 throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
             }
             let source = try source(parsed, registryAuth: registryAuth)
             return flights.join(try Self.canonicalName(reference)) { report throws(SwarmError) in
-                try await self.pull(from: source, report)
+                try await self.pull(from: source, by: puller, report)
                 if let registryAuth { await self.usage.remember(registryAuth, for: parsed.repository) }
             }
         } catch {
@@ -131,12 +137,14 @@ extension ImageService {
     // MARK: One pull
 
     private nonisolated func pull(
-        from source: ImageSource, _ report: @escaping PullFlights.Report
+        from source: ImageSource, by puller: ImagePuller, _ report: @escaping PullFlights.Report
     ) async throws(SwarmError) {
         let start = source.reference.digest ?? source.reference.effectiveTag ?? ImageReference.defaultTag
         await report(ImageProgress(status: "Pulling from \(source.reference.path)", id: start))
         func attempt() async throws(SwarmError) {
-            try await source.read { repository throws(SwarmError) in try await pull(from: repository, report) }
+            try await source.read { repository throws(SwarmError) in
+                try await pull(from: repository, by: puller, report)
+            }
         }
         do {
             try await attempt()
@@ -147,7 +155,7 @@ extension ImageService {
     }
 
     private nonisolated func pull(
-        from repository: Repository, _ report: @escaping PullFlights.Report
+        from repository: Repository, by puller: ImagePuller, _ report: @escaping PullFlights.Report
     ) async throws(SwarmError) {
         let reference = repository.reference
         let top = try await repository.resolve()
@@ -161,7 +169,19 @@ extension ImageService {
                 let id = try await pull.run(top)
                 await self.usage.use(id)
                 if reference.digest == nil { try await self.keepImage(losing: names[0], to: id) }
-                try await self.putRecords(names, top, origin: .registry)
+                for name in names {
+                    // A task does not take over what a user has pulled.
+                    let old = try await self.record(named: name)
+                    let isUsers = old?.target.digest == top.digest && old?.puller == .user
+                    try await self.putRecords([name], top, origin: .registry, puller: isUsers ? .user : puller)
+                }
+            }
+        } else if puller == .user {
+            for name in names {
+                guard let old = try await record(named: name), ImageOrigin(of: old) == .registry, old.puller != .user,
+                    old.target.digest == top.digest
+                else { continue }
+                try await putRecords([name], top, origin: .registry, puller: .user)
             }
         }
         await report(ImageProgress(status: "Digest: \(top.digest)"))

@@ -49,7 +49,8 @@ extension ImageService {
         for (tag, image) in wanted {
             let push = ImagePush(service: self, repository: repository, image: image, report: report)
             let manifest = try await push.run(as: tag)
-            try await putRecords(["\(reference.repository)@\(manifest.digest)"], manifest, origin: .registry)
+            try await putRecords(
+                ["\(reference.repository)@\(manifest.digest)"], manifest, origin: .registry, puller: .user)
         }
     }
 }

@@ -32,6 +32,7 @@ package struct ResolvedImage: Sendable, Equatable {
     /// The image that it was committed on top of, which need not be here.
     package var parentID: String?
     var origin = ImageOrigin.local
+    var puller: ImagePuller?
 
     package struct HistoryStep: Sendable, Equatable {
         package var created: Timestamp
@@ -208,7 +209,7 @@ package actor ImageService {
 
     func describe(_ record: Containerd_Services_Images_V1_Image) async throws(SwarmError) -> ResolvedImage {
         if var known = described[record.target.digest] {
-            (known.name, known.origin) = (record.name, ImageOrigin(of: record))
+            (known.name, known.origin, known.puller) = (record.name, ImageOrigin(of: record), record.puller)
             return known
         }
         let content = ContentWriter(client: client, lease: "")
@@ -222,7 +223,8 @@ package actor ImageService {
             topChainID: chain.last ?? "", configuration: file.config ?? ImageConfiguration(),
             diffIDs: file.rootfs.diffIDs, created: file.created.flatMap { Timestamp($0) } ?? .zero,
             architecture: file.architecture, os: file.os, sizeBytes: sizes.reduce(0, +),
-            history: Self.history(file, sizes), parentID: file.parent, origin: ImageOrigin(of: record))
+            history: Self.history(file, sizes), parentID: file.parent, origin: ImageOrigin(of: record),
+            puller: record.puller)
         described[record.target.digest] = image
         return image
     }
@@ -253,13 +255,14 @@ package actor ImageService {
 
     /// Gives images their names; the last step of whatever made them.
     func putRecords(
-        _ names: [String], _ target: BlobDescriptor, origin: ImageOrigin = .local
+        _ names: [String], _ target: BlobDescriptor, origin: ImageOrigin = .local, puller: ImagePuller? = nil
     ) async throws(SwarmError) {
         for name in names {
             defer { invalidate(name) }
             let image = Containerd_Services_Images_V1_Image.with {
                 $0.name = name
                 $0.labels = origin.labels
+                $0.labels[ImagePuller.label] = puller?.rawValue
                 $0.target.mediaType = target.mediaType
                 $0.target.digest = target.digest
                 $0.target.size = target.size

@@ -8,6 +8,8 @@ package protocol ImagePeers: Sendable {
     func read(_ request: BlobRead, viaManager: Bool) async throws(SwarmError) -> [UInt8]
     /// For each name that this node must keep, the reason.
     func objections(to removal: ImageRemovalQuery) async -> [String: String]
+    /// By each name or ID that is in use. Nil if no manager could say.
+    func uses(of query: ImageUseQuery) async -> [String: ImageUse]?
 }
 
 /// A request for a range of one blob of an image.

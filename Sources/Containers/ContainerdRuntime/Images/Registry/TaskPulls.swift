@@ -11,7 +11,7 @@ final class TaskPulls: Sendable {
         let pull: PullPauses.Pull = PullPauses.Pull(image: image, login: registryAuth)
         if let error = pauses.withLock({ $0.error(for: pull, at: .now) }) { throw error }
         do {
-            for try await _ in images.pull(image, registryAuth: registryAuth) {}
+            for try await _ in images.pull(image, registryAuth: registryAuth, by: .task) {}
         } catch let error as SwarmError {
             pauses.withLock { $0.record(error, of: pull, at: .now) }
             throw error

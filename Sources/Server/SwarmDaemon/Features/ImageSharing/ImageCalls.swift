@@ -11,6 +11,8 @@ enum ImageCalls {
         "images.authorize", since: .automation, request: .json, response: .empty)
     /// Any node to a manager: must I keep these images?
     static let removal = NodeCall<AnyNode, ImageRemovalQuery, [String: String]>("images.removal", since: .automation)
+    /// Any node to a manager: which of these images does a service or a revision name?
+    static let uses = NodeCall<AnyNode, ImageUseQuery, [String: ImageUse]>("images.uses", since: .safeguards)
     /// Any node to a holder, or to a manager that relays it. The answer is the bytes themselves.
     static let read = NodeCall<AnyNode, BlobRead, [UInt8]>(
         "images.read", since: .automation, isSlow: true, request: .json, response: .bytes)

@@ -82,6 +82,20 @@ final class ImageDirectory {
         return reasons
     }
 
+    /// Leaves out the copied tags that a manager still offers.
+    func uses(of query: ImageUseQuery) async throws(SwarmError) -> [String: ImageUse] {
+        try view.requireManager()
+        let store: ObjectStore = try await Deadline.run(within: Self.quickTimeout, "the leader") {
+            [view] () throws(SwarmError) in try await view.read()
+        }
+        var uses: [String: ImageUse] = await needs.uses(of: query, in: store)
+        let copied: [ImageKey] = query.copiedTags.filter { uses[$0] != nil }.compactMap(ImageKey.init)
+        guard !copied.isEmpty else { return uses }
+        let offers: ImageSurvey = await survey(nil, managersOnly: true)
+        for key in copied where !offers.keepers(of: key).isEmpty { uses[key.name] = nil }
+        return uses
+    }
+
     /// Asks the nodes that are up for one image, or for all. Nodes of earlier releases offer nothing.
     func survey(_ key: ImageKey?, managersOnly: Bool, timeout: Duration = thoroughTimeout) async -> ImageSurvey {
         var nodes: [ImageHolder] = []

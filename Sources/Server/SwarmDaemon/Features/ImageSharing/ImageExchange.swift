@@ -61,6 +61,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
         calls.on(ImageCalls.removal) { [directory] query, caller throws(SwarmError) in
             try await directory.objections(to: query, on: caller.principal.nodeID)
         }
+        calls.on(ImageCalls.uses) { [directory] query, _ throws(SwarmError) in try await directory.uses(of: query) }
     }
 
     private func read(_ request: BlobRead, for caller: NodePrincipal) async throws(SwarmError) -> [UInt8] {
@@ -129,6 +130,13 @@ final class ImageExchange: DaemonFeature, ImagePeers {
             let reason: String = "it is in no registry, and no manager could say whether a service needs it (\(error))"
             return Dictionary(names.map { ($0, reason) }) { $1 }
         }
+    }
+
+    func uses(of query: ImageUseQuery) async -> [String: ImageUse]? {
+        guard driver.session != nil || context.paths.hasRecord else { return [:] }
+        if driver.isManager { return try? await directory.uses(of: query) }
+        let timeout: Duration = ImageDirectory.quickTimeout + ImageDirectory.thoroughTimeout + Self.margin
+        return try? await ManagerClient(driver: driver).call(ImageCalls.uses, query, timeout: timeout)
     }
 
     private func send(_ request: BlobRead) async throws(SwarmError) -> [UInt8] {
