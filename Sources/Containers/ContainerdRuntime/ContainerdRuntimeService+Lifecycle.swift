@@ -98,9 +98,7 @@ extension ContainerdRuntimeService {
                 sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
-            if request.spec.oomScoreAdj ?? 0 == 0 {
-                specification.process.oomScoreAdj = ranking.score(reserving: request.reservations?.memoryBytes ?? 0)
-            }
+            if request.spec.oomScoreAdj ?? 0 == 0 { specification.process.oomScoreAdj = Int64(initialOOMScore) }
             let secretNames = Set(request.secretVariables.map { $0.prefix { $0 != "=" } })
             specification.process.env.removeAll { secretNames.contains($0.prefix { $0 != "=" }) }
             var record = ContainerRecord(

@@ -47,7 +47,8 @@ package actor ContainerdRuntimeService {
     /// A snapshot was removed since containerd's collector was last called.
     var hasGarbage = false
     var waiterCount = 0
-    var ranking = OOMRanking(ownScore: OOMScore.own, totalBytes: Int64(clamping: MachineClock.memoryBytes))
+    /// Of a new container without one from its user. ``ContainerMemory`` keeps it current.
+    var initialOOMScore: Int = 0
     var logStore: LogStore
     package nonisolated let logArchive: LogArchive
     private var subscribers: [Int: AsyncStream<ContainerEvent>.Continuation] = [:]

@@ -18,7 +18,7 @@ package actor ContainerdSupervisor {
     private var isStopping = false
     private var isStarting = false
     private var isReplacing = false
-    private var processID: pid_t?
+    private(set) var processID: pid_t?
     private let configured: RuntimeConfiguration
     /// Keeps the file of the containerd that last came up, which may since have been deleted.
     private var executable: SharedDescriptor?

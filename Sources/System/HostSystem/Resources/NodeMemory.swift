@@ -4,6 +4,9 @@ package struct NodeMemory: Sendable {
         package var total: Int64
         package var available: Int64
         var freeSwap: Int64 = 0
+        package var totalSwap: Int64 = 0
+        /// The cgroup whose limit is `total`. Nil for the machine.
+        package var limitedGroup: ResourceGroup?
 
         /// With less available, the node is under pressure.
         package var lowMark: Int64 { min(total / 10, 256 << 20) }
@@ -22,9 +25,10 @@ package struct NodeMemory: Sendable {
         func bytes(_ key: String) -> Int64? { SystemFile.number(after: key, in: table).map { $0 << 10 } }
         guard let total = bytes("MemTotal:"), let available = bytes("MemAvailable:") else { return nil }
         var reading = Reading(total: total, available: available, freeSwap: bytes("SwapFree:") ?? 0)
+        reading.totalSwap = bytes("SwapTotal:") ?? 0
         for group in groups {
             guard let limit = group.memoryLimit, limit < total, let used = group.memoryUsed else { continue }
-            reading.total = min(reading.total, limit)
+            if limit < reading.total { (reading.total, reading.limitedGroup) = (limit, group) }
             reading.available = min(reading.available, max(limit - used, 0))
         }
         return reading

@@ -1,5 +1,9 @@
+import Glibc
+
 /// The memory and the processes of one cgroup, by its path, under cgroup v1 or v2.
 package struct ResourceGroup: Sendable {
+    private static let maximumGroups: Int = 1000
+
     package let path: String
     private let mount: String
     private let isUnified: Bool
@@ -74,6 +78,27 @@ package struct ResourceGroup: Sendable {
     /// Without those of the groups below it.
     package var processes: [Int32] {
         memory("cgroup.procs", "cgroup.procs").split(separator: "\n").compactMap { Int32($0) }
+    }
+
+    /// With those of the groups below it, which an init system or a nested engine makes.
+    package var allProcesses: [Int32] {
+        var (groups, index): ([ResourceGroup], Int) = ([self], 0)
+        while index < groups.count {
+            let group: ResourceGroup = groups[index]
+            index += 1
+            // A directory without subdirectories has two links.
+            guard group.links > 2, groups.count < Self.maximumGroups else { continue }
+            groups += SystemFile.names(in: group.file("", of: "memory")).lazy
+                .map { ResourceGroup(group.path + "/" + $0, mount: mount) }.filter { $0.links > 0 }
+                .prefix(Self.maximumGroups - groups.count)
+        }
+        return groups.flatMap(\.processes)
+    }
+
+    /// Zero if it is no directory.
+    private var links: Int {
+        var status = stat()
+        return unsafe stat(file("", of: "memory"), &status) == 0 ? Int(status.st_nlink) : 0
     }
 
     package var hasReachedProcessLimit: Bool {

@@ -3,12 +3,13 @@ import HostSystem
 import Reports
 import SwarmModel
 
-/// Keeps the containers' OOM scores current while memory is short, and reports the pressure.
+/// Keeps the containers' OOM scores current, and reports the pressure.
 actor MemoryWatch {
     /// The pressure lasts this long after the last low reading, since a leak is killed and starts again.
     private static let holdTime: Duration = .seconds(30)
     private static let reportInterval: Duration = .seconds(120)
-    private static let rankInterval: Duration = .seconds(60)
+    /// Programs change their scores at any time. The interval grows with the work, to keep an idle node's cost low.
+    private static let rankInterval: (least: Duration, perProcess: Duration) = (.seconds(5), .milliseconds(100))
     /// The node is stalled if it has waited for memory for most of this time.
     private static let stallWindow: Duration = .seconds(2)
 
@@ -17,7 +18,7 @@ actor MemoryWatch {
     private let containers: ContainerMemory
     private let evicts: Bool
     private let report: @Sendable (String?) async -> Void
-    private var ranked: (time: ContinuousClock.Instant, available: Int64)?
+    private var ranked: (due: ContinuousClock.Instant, available: Int64)?
     private var stall: (time: ContinuousClock.Instant, total: Duration, scanned: Int64)?
     private var lowAt: ContinuousClock.Instant = .now
     private var reported: (time: ContinuousClock.Instant, summary: String)?
@@ -66,15 +67,10 @@ actor MemoryWatch {
         return findings
     }
 
-    /// The first ranking covers the containers of earlier releases, and the last one follows the recovery.
     private func rank(_ reading: NodeMemory.Reading) async {
-        if let ranked {
-            guard min(reading.available, ranked.available) < reading.total / 3 * 2 else { return }
-            let isOld: Bool = .now - ranked.time >= Self.rankInterval && reading.available < reading.total / 4
-            guard isOld || abs(ranked.available - reading.available) > reading.total / 32 else { return }
-        }
-        ranked = (.now, reading.available)
-        await containers.rank(reading)
+        if let ranked, .now < ranked.due, abs(ranked.available - reading.available) <= reading.total / 32 { return }
+        let processes: Int = await containers.rank(reading)
+        ranked = (.now + max(Self.rankInterval.least, Self.rankInterval.perProcess * processes), reading.available)
     }
 
     private func endStall(_ reading: NodeMemory.Reading) async {
