@@ -36,7 +36,7 @@ step_small_database() {
   swarmctl stack deploy --compose-file small.yml --wait --timeout 600s notes
   becomes 200 "the first write" yes has_written 0
   survivors >/run/survivors
-  [ "$(<"/proc/$(pgrep -o postgres)/oom_score_adj")" -gt 0 ] || fail "a task has the daemon's protection"
+  [ "$(<"/proc/$(pgrep -o postgres)/oom_score_adj")" -ge 0 ] || fail "a task has the daemon's protection"
   # The reserve is 400 MB. Each version takes 30 MB with its cache, so fewer than half of them fit above it.
   fallocate --length $(($(df -BM --output=avail / | tr -dc 0-9) - 680))M /filler
 }

@@ -44,7 +44,7 @@ END
 cat >"$work/probe/state" <<'END'
 grep -E '^(SigBlk|SigIgn|Cap|Umask|NoNewPrivs|Seccomp:|Uid|Gid|Groups)' /proc/self/status
 cat /proc/self/limits
-# Docker's score is 0. swarmd ranks its containers above that, and below builds.
+# Docker's score is 0. A swarmd that cannot lower its own starts containers above that.
 sed -E 's/^[0-9]{1,3}$/no protection from the OOM killer/' /proc/self/oom_score_adj
 sed -E 's/^([^ ]+ ){4}([^ ]+ [^ ]+).* - ([^ ]+).*/mount \2 \3/' /proc/self/mountinfo | sort
 stat -c '%N %a %u:%g' /.dockerenv /etc /etc/mtab /etc/hosts /etc/hostname /etc/resolv.conf /dev/* 2>/dev/null || true

@@ -25,7 +25,7 @@ eventually 30 "a healthy task under crun" runs quick 1
 container=$(third ps -q --filter name=quick)
 is "the runtime that nobody chose" crun "$(runtime_of "$container")"
 third exec "$container" grep -q 'Seccomp:.2' /proc/1/status || fail "crun did not apply the seccomp profile"
-third exec "$container" timeout 20 sh -c 'until grep -qx "[1-9][0-9][0-9]" /proc/self/oom_score_adj; do sleep 0.1; done' ||
+third exec "$container" timeout 20 sh -c 'until cmp -s /proc/self/oom_score_adj /proc/1/oom_score_adj; do sleep 0.1; done' ||
   fail "an exec keeps its shim's OOM score"
 is "the status of a missing program" 127 "$(status_of third run --rm busybox:latest absent)"
 is "the status of a file that cannot run" 126 "$(status_of third run --rm busybox:latest /etc/passwd)"

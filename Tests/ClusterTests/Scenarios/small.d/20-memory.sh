@@ -13,10 +13,19 @@ refused 'out of memory at its limit of [0-9]+ MiB, which is what the node can sp
   build_step 'dd if=/dev/zero of=/dev/null bs=700M count=1; true'
 refused 'its limit of 32 MiB\.' build_step --memory 32m 'dd if=/dev/zero of=/dev/null bs=64M count=1'
 
+echo "== a larger command of the host goes before the tasks"
+is "the command's status" 137 "$(cluster run 1 dd if=/dev/zero of=/dev/null bs=900M count=1 || echo $?)"
+has_data || fail "the database was killed in place of the command"
+
 echo "== many small workers go before one larger process"
-on_small pool busybox:latest sh -c "for n in \$(seq 45); do $(holds 15) & usleep 200000; done; touch /done; wait"
+own_score='sleep 999 & echo 10 >/proc/$!/oom_score_adj; echo $! >/child'
+on_small pool busybox:latest sh -c "$own_score; for n in \$(seq 45); do $(holds 15) & usleep 200000; done; touch /done; wait"
 eventually 60 "the workers have started" ctl service exec pool test -e /done
 [ "$(ctl service exec pool pidof dd | wc -w)" -lt 45 ] || fail "the memory did not run out"
+keeps_order() {
+  ctl service exec pool sh -c 'read -r a </proc/1/oom_score_adj; b=$(cat /proc/$(cat /child)/oom_score_adj); [ $a -gt 0 -a $b = $((a + 10)) ]'
+}
+eventually 30 "the program's own score stays above its raised one" keeps_order
 eventually 30 "memory pressure" has_pressure memory
 says 'memory pressure: .*The largest now: pool' ctl doctor
 ctl service rm pool >/dev/null
