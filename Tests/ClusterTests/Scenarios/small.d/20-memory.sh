@@ -1,5 +1,5 @@
 # A node runs out of memory and processes, and its database survives.
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016
 # holds MEBIBYTES: a command that keeps that much memory.
 holds() { echo "dd if=/dev/zero bs=$1M count=1 2>/dev/null | sleep 999"; }
 has_data() { ctl service exec database pidof dd >/dev/null; }
