@@ -30,14 +30,15 @@ package enum SnapshotOrder {
             positions[snapshot.id] = position
             if let range = snapshot.predecessorDates { limits[range] = position }
         }
-        // One without a number follows the last numbered one that has an earlier date.
+        // One without a number follows the last numbered one that has an earlier date, and does not name it.
         var (gaps, next): ([[ResticSnapshot]], Int) = (Array(repeating: [], count: numbered.count + 1), 0)
         for (number, snapshot) in byDate {
             if number != nil {
                 next = max(next, (positions[snapshot.id] ?? 0) + 1)
             } else {
-                let limit: Int? = limits.filter { $0.key.contains(snapshot.time.seconds) }.values.min()
-                gaps[min(next, limit ?? next)].append(snapshot)
+                let limit: Int = limits.filter { $0.key.contains(snapshot.time.seconds) }.values.min() ?? next
+                let before: Int? = numbered[..<min(next, limit)].lastIndex { $0.time <= snapshot.time }
+                gaps[before.map { $0 + 1 } ?? 0].append(snapshot)
             }
         }
         return zip(gaps, numbered).flatMap { $0 + [$1] } + gaps[numbered.count]
