@@ -27,3 +27,17 @@ refused . ctl service exec site_proxy.1 timeout 2 wget -qO- http://web/hostname
 ctl quarantine --release site_proxy.1 >/dev/null
 is "a request after the release" web "$(ctl service exec site_proxy.1 timeout 10 wget -qO- http://web/hostname)"
 ctl stack rm --wait site >/dev/null
+
+echo "== applications behind a VPN client"
+ctl stack deploy --quiet --wait --resolve-image never -c - media >/dev/null <<'END'
+x-app: &app {image: "busybox:latest", init: true, network_mode: "service:vpn", deploy: {replicas: 1}}
+services:
+  vpn: {image: "busybox:latest", init: true, command: sleep 1d, hostname: vpn, ports: ["8086:81", "8087:82"]}
+  one: {<<: *app, hostname: one, command: httpd -f -p 81 -h /etc}
+  two: {<<: *app, command: httpd -f -p 82 -h /etc}
+END
+ctl service exec media_vpn sh -c 'echo nameserver 127.0.0.1 >/etc/resolv.conf'
+is "the application's resolver" "nameserver 127.0.0.1" "$(ctl service exec media_one cat /etc/resolv.conf)"
+ctl service scale media_two=0 >/dev/null
+is "the other application" one "$(cluster client curl -fsS -m 10 http://198.18.0.11:8086/hostname)"
+ctl stack rm --wait media >/dev/null
