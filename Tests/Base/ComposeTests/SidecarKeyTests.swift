@@ -117,6 +117,8 @@ struct SidecarKeyTests {
         var partner = ServiceProgress()
         partner.wanted = 3
         #expect(ServiceProgress(service, tasks: [], current: [], lost: [], partner: partner).words == "0/3 running")
+        let stopped = Revision(1, of: try specs(file(Self.mode + ", scale: 0"))).state.services[0]
+        #expect(ServiceProgress(stopped, tasks: [], current: [], lost: [], partner: partner).isSettled)
         partner.isCompleted = true
         #expect(ServiceProgress(service, tasks: [], current: [], lost: [], partner: partner).isSettled)
     }

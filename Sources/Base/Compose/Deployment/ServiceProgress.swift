@@ -77,7 +77,8 @@ package struct ServiceProgress: Sendable, Equatable {
         wanted =
             isGlobal
             ? tasks.filter { $0.desiredState <= .running && !lost.contains($0.nodeID ?? "") }.count
-            : service.spec.isSidecar ? partner?.wanted ?? 1 : Int(clamping: service.spec.replicas)
+            : service.spec.isSidecar && !service.spec.isStoppedSidecar
+                ? partner?.wanted ?? 1 : Int(clamping: service.spec.replicas)
         let state = service.updateStatus?.state ?? ""
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.
