@@ -48,6 +48,9 @@ struct PortRelease {
         }
         waiting.sort { $0.id < $1.id }
         guard let task = new.max(by: { $0.id < $1.id }) else { return }
+        // Any port may have been that of a sidecar that is scaled to 0, so none is the main one while others work.
+        let stopped: [Bool] = store.sidecars(of: service).map(\.spec.isStoppedSidecar)
+        if stopped.contains(true), !stopped.contains(false) || !RequiredPorts.served(by: task).isEmpty { return }
         let worked: Set<TaskPort> = required.union(served.all).union(givenUp)
         main = RequiredPorts.main(among: task.checkedPorts.filter(worked.contains), of: task)
     }

@@ -85,6 +85,18 @@ struct ServedPortTests {
         #expect(status?.state == "paused" && oldListeners == 1)
     }
 
+    @Test(arguments: ["stop-first", "start-first"])
+    mutating func `an update goes on without the port of a sidecar that is scaled to 0`(order: String) throws {
+        publish([80, 81], replicas: 1)
+        play(10) { _, _, _ in .open }
+        swarm.create("app", replicas: 0) {
+            $0.labels = [SidecarRules.label: "web", SidecarRules.independentLabel: "true"]
+        }
+        try swarm.update { $0.updateConfig = UpdateConfig(parallelism: 1, order: order) }
+        play(120) { task, port, _ in Self.isNew(task) && port.number == 80 ? .closed : .open }
+        #expect(status?.state == "completed")
+    }
+
     @Test mutating func `without standbys, each slow task is waited for although another one listens`() throws {
         publish([80], replicas: 2)
         play(10) { _, _, _ in .open }
