@@ -34,7 +34,8 @@ def files_in(directory: Path) -> int:
 def of_swarm(ground: Ground) -> dict[str, int]:
     kinds = ["nodes", "services", "tasks", "networks", "secrets", "configs"]
     api = ground.api(1, 60)
-    return {kind: len(api.get(f"/{kind}")) for kind in kinds}
+    revisions = api.get("/configs", label="com.swarmd.stack.revision")
+    return {kind: len(api.get(f"/{kind}")) for kind in kinds} | {"stack revisions": len(revisions)}
 
 
 def of_node(ground: Ground, node: int) -> dict[str, int]:
