@@ -57,9 +57,9 @@ rotate -q --ca-cert "$CLUSTER_DIR/mine.pem" --ca-key "$CLUSTER_DIR/mine.key"
 is "the operator's root" "$(cat "$CLUSTER_DIR/mine.pem")" "$(root_of)"
 openssl req -x509 -new -key "$CLUSTER_DIR/mine.key" -days 900 -subj /CN=again -out "$CLUSTER_DIR/again.pem" 2>/dev/null
 says 'Cannot update to a cert with an identical key' rotate --ca-cert "$CLUSTER_DIR/again.pem" --ca-key "$CLUSTER_DIR/mine.key"
-openssl req -x509 -new -key "$CLUSTER_DIR/mine.key" -days 900 -subj /CN=mine -out "$CLUSTER_DIR/longer.pem" 2>/dev/null
-rotate -q --ca-cert "$CLUSTER_DIR/longer.pem" --ca-key "$CLUSTER_DIR/mine.key"
-is "the renewed root" "$(cat "$CLUSTER_DIR/longer.pem")" "$(root_of)"
+openssl req -x509 -new -key "$CLUSTER_DIR/mine.key" -days 900 -subj /CN=mine -out "$CLUSTER_DIR/mine.pem" 2>/dev/null
+rotate -q --ca-cert "$CLUSTER_DIR/mine.pem" --ca-key "$CLUSTER_DIR/mine.key"
+is "the renewed root" "$(cat "$CLUSTER_DIR/mine.pem")" "$(root_of)"
 
 # Nothing was started again.
 is "containers" "$before" "$(all_pids)"
