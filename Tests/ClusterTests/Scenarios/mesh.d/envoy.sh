@@ -63,6 +63,20 @@ call "$web" -H 'X-Forwarded-Client-Cert: URI=mine' http://my-echo/ |
   finds '^By=[^,]*;URI=spiffe://[^/]*/stack/shop/service/web$' || fail "the application has not learned its caller"
 is "an own configuration" 202 "$(code "$web" http://own/)"
 
+echo "-- ordinary requests, and refusals"
+nsenter "$web" python3 "$files/ordinary.py" my-echo
+is "an unusual method outside the mesh" 501 "$(code "$web" -X BAN http://plain:8080/)"
+is "an unusual method without a rule" 403 "$(code "$guest" -X LIST http://api/name)"
+for offer in websocket h2c TLS/1.2; do
+  is "an offer of $offer without a rule" 403 "$(code "$guest" -H Connection:Upgrade -H Upgrade:$offer http://api/)"
+done
+call "$guest" -i 'http://api/ledger?token=hush' >"$work/refusal"
+grep -q '^proxy-status: "shop_api-mesh"' "$work/refusal" || fail "no proxy is named: $(<"$work/refusal")"
+grep -q 'mesh.allow .*/stack/guest/service/web$' "$work/refusal" || fail "no reason is given: $(<"$work/refusal")"
+call "$web" http://shop_api/ | finds 'shop_web-mesh: .*underscore' || fail "an underscore is not explained"
+is_logged() { ctl service logs shop_api-mesh 2>&1 | finds 'refused status=403 .*path=/ledger caller=.*guest'; }
+eventually 10 "the refusal is in the proxy's log" is_logged
+
 echo "-- routes"
 is "a header's value as text" 418 "$(code "$web" -H 'x-odd: %REQ(a)% "}], \ {{.x}} é' http://api/)"
 is "weights" "By co" "$(call "$web" -H 'x-do: split' 'http://api/?[1-40]' | cut -c -2 | sort -u | xargs)"
