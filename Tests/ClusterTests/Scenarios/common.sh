@@ -73,6 +73,10 @@ is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
 # finds WORDS...: grep that reads to the end. With -q it leaves early, and who writes to it may die of that: with pipefail a
 # failure, now and then.
 finds() { grep "$@" >/dev/null; }
+# expired_copy CERTIFICATE KEY: prints the certificate, signed by its own key and valid until yesterday.
+expired_copy() { openssl x509 -in "$1" -signkey "$2" -days -1 2>/dev/null; }
+# expiring [NODE]: the kinds of which that node's doctor warns.
+expiring() { { cluster ctl "${1:-1}" doctor --format json || true; } | jq -r '[.Findings[].Expiry | values] | unique | join(" ")'; }
 # trace_of CMD...: the last commands that CMD runs, with their values and output, on one line.
 trace_of() { (trap - ERR; set -x; "$@") 2>&1 | tail -4 | cut -c -200 | paste -sd' '; }
 # eventually SECONDS WHAT CMD...: CMD succeeds in time. SECONDS is enough on an idle machine. Scenarios share the cores,

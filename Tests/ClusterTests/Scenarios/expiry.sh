@@ -14,6 +14,7 @@ for i in 1 2 3 4; do cluster stop $i TERM; done
 # A certificate lasts for 90 days.
 shift_clocks $days
 export DAEMON_WRAP="env LD_PRELOAD=$clock CLOCK_SHIFT=$ahead"
+export DAEMON_ARGS="--dashboard-addr :9000"
 for i in 1 2 3 4; do cluster start $i & done; wait
 ready() { [ "$(ctl node ls --format '{{.Status}}' | grep -c Ready)" = 4 ]; }
 eventually 40 "four nodes to be Ready after 100 days" ready
@@ -61,9 +62,16 @@ eventually 20 "a write" rescaled
 eventually 20 "four tasks" runs web 4
 before=$(docker service ps -q -f desired-state=running web | sort) expired=$(docker swarm ca)
 counts=$(for i in 1 2 3 4; do renewals $i; done)
+is "the warnings so far" "" "$(expiring)"
+fingerprint() { cluster client openssl s_client -connect 198.18.0.11:9000 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; }
+first=$(fingerprint)
 shift_clocks $((21 * 365 * 86400))
 eventually 60 "every node to renew its certificate under the expired root" renewed
 eventually 60 "the nodes to trust each other under the expired root" back
+for i in 1 4; do is "the warnings of node $i" swarm-root "$(expiring $i)"; done
+[ "$(fingerprint)" != "$first" ] || fail "the dashboard's certificate was not renewed"
 eventually 60 "a rotation" ctl swarm ca --rotate -q
+is_calm() { [ -z "$(expiring 1)$(expiring 4)" ]; }
+eventually 20 "the end of the warnings" is_calm
 [ "$(docker swarm ca)" != "$expired" ] || fail "the expired root is still in use"
 is "the tasks" "$before" "$(docker service ps -q -f desired-state=running web | sort)"

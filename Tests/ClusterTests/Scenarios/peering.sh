@@ -174,6 +174,12 @@ eventually 20 "the worker's probe" ratio_is 1
 
 step "a lost link, during which east replaces its root CA"
 before=$(pids)
+root_ends() {
+  curl -s --unix-socket "$CLUSTER_DIR/n$1/swarmd.sock" http://engine/swarmd/expiries |
+    jq -r --arg kind "$2" '.Expiries[] | select(.Kind == $kind) | .ExpiresAt'
+}
+knows_root() { [ "$(root_ends 1 peer-root)" = "$(root_ends 3 swarm-root)" ]; }
+knows_root || fail "west does not list the end of east's root"
 between_swarms cut
 east swarm ca --rotate -q >/dev/null
 eventually 30 "the link's failure" state_is west down
@@ -188,6 +194,7 @@ is "east's nodes" "Ready Ready" "$(east node ls --format '{{.Status}}' | xargs)"
 between_swarms heal
 for swarm in west east; do eventually 30 "the return of $swarm's link" state_is $swarm up; done
 eventually 20 "a call under the new root" answers far "$api" east-api
+eventually 20 "the end of the new root in west's list" knows_root
 
 step "a restarted worker"
 eventually 20 "the share after the outage" answers far "$web" east-web

@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    @Test func `an edge's certificate is listed until another is added`() async throws {
+    @Test func `an edge's certificate and its ACME server's CA are listed until they are replaced`() async throws {
         try await DaemonRouter.with { api, cluster in
             var spec = ServiceSpec(name: EdgeService.name, mode: ServiceMode(replicated: ReplicatedMode(replicas: 0)))
             spec.taskTemplate.containerSpec = ContainerSpec(image: "traefik")
@@ -86,14 +86,21 @@ import Testing
             try await cluster.submit(
                 .resource(.create(CustomResourceSpec(name: EdgeSettings.name, EdgeSettings.generate()))))
             try await cluster.submit(.createService(spec, registryAuth: nil))
-            for (left, expected) in [(-1, ["edge-certificate"]), (20, ["edge-certificate"]), (300, [])] {
+            let both: [String] = ["acme-ca", "edge-certificate"]
+            for (left, expected) in [(-1, both), (20, both), (300, [])] {
                 let files = try pair(until: api.now() + Self.days(left))
                 let added = try KeyPair(chain: Array(files.certificate), key: Array(files.key))
+                var stored = try #require(api.snapshot().resource(ofKind: EdgeSettings.kind, named: EdgeSettings.name))
+                var (settings, request) = (try stored.spec.payload(as: EdgeSettings.self), EdgeSettingsRequest())
+                (request.directory, request.caCertificates) = ("https://127.0.0.1:1/directory", added.chain)
+                try settings.apply(request)
+                try stored.spec.setPayload(settings)
+                try await cluster.submit(.resource(.update(id: stored.id, version: stored.version.index, stored.spec)))
                 try await EdgeStore(api.node.context, api.view).edit("shop.example.com") {
                     $0 = EdgeCertificate(host: "shop.example.com")
                     $0?.uploaded = added
                 }
-                #expect(await warnings(on: cluster.hosts[0]) == expected)
+                #expect(await warnings(on: cluster.hosts[0]).sorted() == expected)
             }
         }
     }

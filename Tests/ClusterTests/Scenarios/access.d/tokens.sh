@@ -93,7 +93,6 @@ https_status '/info?[1-100]' -H 'Authorization: Bearer x' | finds 429 || fail "f
 accepts_operator || fail "failures lock a valid token out"
 
 echo "-- what expires, and renewed files"
-expiring() { ctl doctor --cluster --wait 0s --format json | jq -r '.Findings[] | select(.Expiry) | .Message' || true; }
 kinds() {
   curl -s --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" http://engine/swarmd/expiries |
     jq -r '[.Expiries[] | select(.State != "ok") | .Kind] | unique | join(" ")'
@@ -114,7 +113,7 @@ eventually 10 "the warning about a certificate without its key" is_reported
 is "the old certificate meanwhile" 200 "$(https_status /_ping --cacert "$files/old-ca.pem")"
 is "a client of the new CA" deployer "$(certificate_role bot)"
 ctl token create -q --role viewer --expires 240h tokens-ending >/dev/null
-said=$(expiring)
+said=$(ctl doctor --cluster --wait 0s || true)
 for text in "node4: the API's certificate.*is not the key of" "node4: the clients' CA" 'client certificate "bot"' \
   "token tokens-ending expires on .*, in 10 days"; do
   finds "$text" <<<"$said" || fail "doctor does not say '$text': $said"
@@ -122,6 +121,14 @@ done
 cp "$files/new-server.key" "$files/server.key"
 is_renewed() { [ "$(https_status /_ping --cacert "$files/next.pem")" = 200 ]; }
 eventually 10 "the renewed certificate" is_renewed
+expired_copy "$files/server.pem" "$files/server.key" >"$files/expired.pem"
+cp "$files/expired.pem" "$files/server.pem"
+is_expired() { ! is_renewed; }
+eventually 10 "the refusal of an expired certificate" is_expired
+said=$(cluster ctl 4 doctor || true)
+finds "^PROBLEM  *expiry .*server.pem expired on" <<<"$said" || fail "doctor says: $said"
+cp "$files/new-server.pem" "$files/server.pem"
+eventually 10 "the replacement of an expired certificate" is_renewed
 ctl token rm tokens-ending >/dev/null
 is "what is still near its end" "client-ca client-certificate server-certificate" "$(kinds)"
 is "the task after the renewal" "$before" "$(task)"

@@ -3,7 +3,7 @@
 work=$CLUSTER_DIR/registries lan=198.18.0.200 architecture=$(dpkg --print-architecture)
 export DOCKER_CONFIG=$work/login
 mkdir -p "$work"/etc/swarmd/certs.d/$lan:{5441,5445,5446} "$work/context"
-openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -addext subjectAltName=IP:$lan -keyout "$work/key" \
+openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=ca -addext subjectAltName=IP:$lan -keyout "$work/key" \
   -out "$work/ca.crt" 2>/dev/null
 for folder in "$work"/etc/swarmd/certs.d/*; do cp "$work/ca.crt" "$folder"; done
 on_host 1 mount -t overlay -o "lowerdir=$work/etc:/etc" overlay /etc
@@ -21,6 +21,13 @@ for port in 5080 5441 5443; do log_in $port >"$work/out" 2>&1 || fail "port $por
 refused 'unknown authority' log_in 5442
 refused 'not protected by TLS' log_in 5445
 refused '1.2 is the oldest' log_in 5446
+authority=/etc/swarmd/certs.d/$lan:5441/ca.crt
+expired_copy "$work/ca.crt" "$work/key" >"$work/expired.crt"
+on_host 1 cp "$work/expired.crt" "$authority"
+log_in 5441 >/dev/null 2>&1 && fail "an expired CA is trusted"
+is "the warnings about an expired CA" registry-file "$(expiring)"
+on_host 1 cp "$work/ca.crt" "$authority"
+log_in 5441 >"$work/out" 2>&1 || fail "after the CA's replacement: $(cat "$work/out")"
 ctl image tag busybox:latest localhost:5000/own
 create own --replicas 0 localhost:5000/own
 # doctor uses the node's own copy of the state, which a read brings up to date.

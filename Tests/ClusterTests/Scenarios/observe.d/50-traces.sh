@@ -12,9 +12,14 @@ trap 'kill -KILL $receiver' EXIT
 eventually 30 "the receiver listens" test -e "$traces/spans.json"
 
 for node in 1 2 3; do restart $node --otlp-endpoint http://198.18.0.200:4318 --otlp-header x-key=a%20b; done
-OTEL_EXPORTER_OTLP_ENDPOINT=https://198.18.0.200:4319 OTEL_EXPORTER_OTLP_CERTIFICATE=$traces/cert.pem \
+# The worker starts with an expired CA, which is replaced while it runs.
+expired_copy "$traces/cert.pem" "$traces/key.pem" >"$traces/ca.pem"
+OTEL_EXPORTER_OTLP_ENDPOINT=https://198.18.0.200:4319 OTEL_EXPORTER_OTLP_CERTIFICATE=$traces/ca.pem \
   OTEL_EXPORTER_OTLP_HEADERS=x-key=a%20b OTEL_SERVICE_NAME=worker restart 4
 await_healthy
+is "the warnings about an expired CA" connection-file "$(expiring 4)"
+cp "$traces/cert.pem" "$traces/ca.pem"
+is "the warnings after its replacement" "" "$(expiring 4)"
 secret=very-secret-value began=$(date +%s) via=$(follower)
 
 # traced NUMBER ARGS...: runs swarmctl on a follower, as a step of the trace with that number.
