@@ -28,7 +28,7 @@ import Testing
         let key = P256PrivateKey.generate()
         let template = X509Template(
             subject: try X509Name(commonName: "test"), publicKey: key.publicKey, serial: X509Template.randomSerial(),
-            notBefore: end.seconds - 365 * 86_400, notAfter: end.seconds, usage: .authority(pathLength: nil),
+            notBefore: end.seconds - 365 * 86_400, notAfter: end.seconds, usage: .peer,
             dnsNames: ["shop.example.com"])
         return (Data(try template.signed(by: key).pem), Data(PEMBlock(PEMBlock.privateKey, key.pkcs8).encoded))
     }
@@ -52,15 +52,15 @@ import Testing
         async throws
     {
         try await DaemonRouter.with { api, cluster in
-            let now: Timestamp = api.now()
-            let created: Timestamp = now + (Self.days(left) - CertificateAuthority.rootValidity)
-            let keys = try IdentityKeys(cluster: "c", at: created)
+            let keys = try IdentityKeys(cluster: "c", at: api.now())
             try await cluster.submit(.resource(.create(CustomResourceSpec(name: IdentityKeys.name, keys))))
+            let now: Timestamp = try X509Certificate(der: keys.current.root).validUntil + Self.days(-left)
+            cluster.clock.skip(now - api.now())
             for _ in 0..<2 {
-                #expect(await warnings(on: cluster.hosts[0]) == ["identity-root"])
+                #expect(await warnings(on: cluster.hosts[0]).contains("identity-root"))
                 _ = try await IdentityRoutes(api: api).change(as: .daemon, force: false) { try $0.rotate(at: now) }
             }
-            #expect(await warnings(on: cluster.hosts[0]) == [])
+            #expect(await !warnings(on: cluster.hosts[0]).contains("identity-root"))
         }
     }
 

@@ -68,17 +68,18 @@ package final class TLSFileCache: Sendable {
             do { return try body() } catch { throw TLSFileError(path: path, cause: "\(error)") }
         }
         let text: String = try attempt(path) { try UserFile.text(path).text }
-        let keyText: String? = try attempt(keyPath ?? path) { try keyPath.map { try UserFile.text($0).text } }
-        let version: Int = [Array(text.utf8), Array((keyText ?? "").utf8)].hashValue
+        // If both files are bad, the error names the certificate.
+        let keyText: Result<String?, any Error> = Result { try keyPath.map { try UserFile.text($0).text } }
+        let version: Int = [text, try? keyText.get()].map { $0.map { Array($0.utf8) } }.hashValue
         if let known, known.version == version { return known }
         let certificates: [NIOSSLCertificate] = try attempt(path) { try PEMLoader.certificates(in: text) }
-        let key: NIOSSLPrivateKey? = try attempt(keyPath ?? path) { try keyText.map(PEMLoader.key(in:)) }
+        let key: NIOSSLPrivateKey? = try attempt(keyPath ?? path) { try keyText.get().map(PEMLoader.key(in:)) }
         var contents = Contents(certificates: certificates, key: key, version: version)
         if let key, let keyPath {
             let pair = TLSConfiguration.makeServerConfiguration(
                 certificateChain: certificates.map { .certificate($0) }, privateKey: .privateKey(key))
             if (try? NIOSSLContext(configuration: pair)) == nil {
-                contents.failure = "\(keyPath) is not the key of the first certificate in \(path)"
+                contents.failure = "\(keyPath) is not the key of the first certificate in \(path), or TLS cannot use it"
             }
         }
         return contents

@@ -36,6 +36,6 @@ import Testing
     }
 
     @Test func `a file without a certificate is refused`() {
-        #expect(throws: NIOSSLError.self) { try count([]) }
+        #expect(throws: TLSFileError.self) { try count([]) }
     }
 }

@@ -14,19 +14,21 @@ import SwarmNode
 import Telemetry
 
 /// Gathers the list of all that expires, and adds what no other feature contributes.
-struct ExpiryFeature: DaemonFeature {
+final class ExpiryFeature: DaemonFeature {
     private nonisolated static let call = NodeCall<AnyManager, EmptyObject, ExpiryList>(
         "nodes.expiries", since: .safeguards, isSlow: true, request: .json, response: .json)
 
     private let context: NodeContext
     private let view: NodeView
+    private var features: [any DaemonFeature] = []
 
     init(_ node: NodeParts) { (context, view) = (node.context, node.view) }
 
-    func start(on host: DaemonHost) async {
-        let (features, clock) = (host.api.node.features, context.clock)
-        host.calls.on(Self.call) { _, _ throws(SwarmError) in await Self.list(of: features, clock) }
+    func addCalls(to calls: ClusterCallServer) {
+        calls.on(Self.call) { _, _ throws(SwarmError) in await Self.list(of: self.features, self.context.clock) }
     }
+
+    func start(on host: DaemonHost) async { features = host.api.node.features }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/expiries", access: .viewer) { request in
