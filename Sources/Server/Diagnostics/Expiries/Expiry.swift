@@ -107,6 +107,7 @@ package struct Expiry: Sendable {
         let text: String =
             term.end > now
             ? "\(subject) expires on \(date), in \(Self.words(seconds))" : "\(subject) expired on \(date)"
+        if isAutomatic, state(at: now) == .ok { return "\(text), and renews itself before then" }
         guard let cause, state(at: now) ?? .ok >= .due else { return text }
         return "\(text), and cannot be renewed: \(cause)"
     }

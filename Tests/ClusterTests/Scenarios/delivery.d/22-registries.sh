@@ -21,12 +21,11 @@ for port in 5080 5441 5443; do log_in $port >"$work/out" 2>&1 || fail "port $por
 refused 'unknown authority' log_in 5442
 refused 'not protected by TLS' log_in 5445
 refused '1.2 is the oldest' log_in 5446
-authority=/etc/swarmd/certs.d/$lan:5441/ca.crt
-expired_copy "$work/ca.crt" "$work/key" >"$work/expired.crt"
-on_host 1 cp "$work/expired.crt" "$authority"
+authority=$work/etc/swarmd/certs.d/$lan:5441/ca.crt
+expired_copy "$work/ca.crt" "$work/key" >"$authority"
 log_in 5441 >/dev/null 2>&1 && fail "an expired CA is trusted"
 is "the warnings about an expired CA" registry-file "$(expiring)"
-on_host 1 cp "$work/ca.crt" "$authority"
+cp "$work/ca.crt" "$authority"
 log_in 5441 >"$work/out" 2>&1 || fail "after the CA's replacement: $(cat "$work/out")"
 ctl image tag busybox:latest localhost:5000/own
 create own --replicas 0 localhost:5000/own
