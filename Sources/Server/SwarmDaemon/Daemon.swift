@@ -21,7 +21,6 @@ package enum Daemon {
     package static func run(
         _ configuration: DaemonConfiguration, dashboardFiles: @escaping @Sendable () -> [String: String], logger: Logger
     ) async throws {
-        clinux_limit_heap()
         DaemonProcess.raiseDescriptorLimit()
         _ = signal(SIGPIPE, SIG_IGN)
         // Whoever serves and dials shares these threads. What they pass on goes to a thread of its own; where there are

@@ -1,5 +1,6 @@
 import CBuildInfo
 import CCrashReport
+import CLinux
 import ContainerdRuntime
 import Foundation  // all of it: see `selfContained` in Package.swift
 import Glibc
@@ -8,6 +9,8 @@ import SwarmCore
 import SwarmDaemon
 import Telemetry
 
+// Before any other thread starts, or that one gets an arena of its own, whose free end is never given back.
+clinux_limit_heap()
 let version: DaemonVersion = DaemonVersion(build: unsafe String(cString: build_info_commit()))
 unsafe crash_report_install(version.line)
 LeaseGuard.runIfInvoked(as: CommandLine.arguments.first ?? "")

@@ -31,7 +31,6 @@ package final class Keeper {
     package static func runIfInvoked(as program: String) async {
         let suffix: String = "/" + KeeperFiles.processName
         guard program.hasSuffix(suffix) else { return }
-        clinux_limit_heap()
         _ = signal(SIGPIPE, SIG_IGN)
         NIOSingletons.groupLoopCountSuggestion = min(max(1, System.coreCount / 2), 4)
         // As containerd: the kernel should kill a container first.
