@@ -8,8 +8,8 @@ import SwarmModel
 /// A task whose `requiredPorts` leave a port out is excused from it: it has replaced a standby, or was released here.
 /// Only after one such task may the others of its version leave that port closed too.
 struct PortRelease {
-    /// How long an update waits for a closed port beside the main one, which a slow server may open last.
-    static let sidePortTime: Duration = .seconds(60)
+    /// How long an update waits for a closed port that may be an independent sidecar's.
+    static let sidecarPortTime: Duration = .seconds(60)
 
     private let store: ObjectStore
     private let limit: Duration?
@@ -20,7 +20,8 @@ struct PortRelease {
     private var served: (all: Set<TaskPort>, new: Set<TaskPort>) = ([], [])
     /// What the tasks served that this update has stopped.
     private var givenUp: Set<TaskPort> = []
-    private var main: Set<TaskPort> = []
+    /// The ports that worked, and must work again.
+    private var needed: Set<TaskPort> = []
     private var hasUnseenTask: Bool = false
 
     init(of service: Service, in store: ObjectStore, isNew: (SwarmTask) -> Bool) {
@@ -48,16 +49,20 @@ struct PortRelease {
         }
         waiting.sort { $0.id < $1.id }
         guard let task = new.max(by: { $0.id < $1.id }) else { return }
-        // Any port may have been that of a sidecar that is scaled to 0, so none is the main one while others work.
-        let stopped: [Bool] = store.sidecars(of: service).map(\.spec.isStoppedSidecar)
-        if stopped.contains(true), !stopped.contains(false) || !RequiredPorts.served(by: task).isEmpty { return }
+        // Any port may be that of a sidecar that fails or stops by itself. While none is open, the task is suspected.
+        let sidecars: [Service] = store.sidecars(of: service)
+        if sidecars.contains(where: { $0.spec.isStoppedSidecar || $0.spec.options.sidecarIndependent }),
+            sidecars.allSatisfy(\.spec.isStoppedSidecar) || !RequiredPorts.served(by: task).isEmpty
+        {
+            return
+        }
         let worked: Set<TaskPort> = required.union(served.all).union(givenUp)
-        main = RequiredPorts.main(among: task.checkedPorts.filter(worked.contains), of: task)
+        needed = Set(RequiredPorts.withoutDebuggers(task.checkedPorts.filter(worked.contains), of: task))
     }
 
-    /// A main port that was left to the standbys, and that none of them has taken over.
+    /// A port that was left to the standbys, and that none of them has taken over.
     var lostPort: TaskPort? {
-        hasUnseenTask ? nil : main.intersection(excused).intersection(givenUp).subtracting(served.all).min()
+        hasUnseenTask ? nil : needed.intersection(excused).intersection(givenUp).subtracting(served.all).min()
     }
 
     /// When the task need no longer listen on a port that it lacks. Nil if it must.
@@ -72,14 +77,7 @@ struct PortRelease {
         if isExcused, served.new.contains(port.port) { return after(Listeners.gracePeriod) }
         // A socket at the wrong address is a mistake, and neither a standby nor a port that was dropped.
         guard port.state == .closed else { return nil }
-        guard main.contains(port.port) else {
-            if isExcused { return after(Listeners.gracePeriod) }
-            let lacksMain: Bool =
-                task.status.listeners?.missing.contains {
-                    main.contains($0.port) && task.requiredPorts?.contains($0.port) == true
-                } == true
-            return lacksMain ? nil : after(Self.sidePortTime)
-        }
+        guard needed.contains(port.port) else { return after(isExcused ? Listeners.gracePeriod : Self.sidecarPortTime) }
         // With start-first, no standby can take over until the active task stops. The update risks only one of those.
         let mayHandOver: Bool = isExcused && task.isReplacing && !givenUp.contains(port.port)
         return mayHandOver ? after(Listeners.gracePeriod) : nil

@@ -4,8 +4,8 @@ import SwarmModel
 
 /// Keeps an update from trading a task that clients can reach for one that they cannot. See also ``PortRelease``.
 struct RequiredPorts {
-    /// Those of JMX, Delve, JDWP, debugpy, pprof and Node.js. They come and go with a flag, and serve no clients.
-    private static let debuggerPorts: Set<UInt16> = [1099, 2345, 5005, 5678, 6060, 9229]
+    /// Those of JMX, Delve, JDWP, pprof and Node.js. They come and go with a flag, and serve no clients.
+    private static let debuggerPorts: Set<UInt16> = [1099, 2345, 5005, 6060, 9229]
 
     /// For each port, the versions with a task that serves it.
     private var versions: [TaskPort: [TaskSpec]] = [:]
@@ -48,16 +48,8 @@ struct RequiredPorts {
         }.map(\.port)
     }
 
-    /// The ports without which the service counts as lost: those of the edge, or else the lowest.
-    static func main(among ports: [TaskPort], of task: SwarmTask) -> Set<TaskPort> {
-        let routed: Set<TaskPort> = Set(task.edgePorts ?? []).intersection(ports)
-        guard routed.isEmpty else { return routed }
-        let lowest: TaskPort? = withoutDebuggers(ports, of: task).min { ($0.number, $0) < ($1.number, $1) }
-        return lowest.map { [$0] } ?? []
-    }
-
     /// A service that has no other port, or routes to such a one, uses it for something else.
-    private static func withoutDebuggers(_ ports: [TaskPort], of task: SwarmTask) -> [TaskPort] {
+    static func withoutDebuggers(_ ports: [TaskPort], of task: SwarmTask) -> [TaskPort] {
         let others: [TaskPort] = ports.filter {
             !debuggerPorts.contains($0.number) || task.edgePorts?.contains($0) == true
         }

@@ -85,11 +85,13 @@ struct ServedPortTests {
         #expect(status?.state == "paused" && oldListeners == 1)
     }
 
-    @Test(arguments: ["stop-first", "start-first"])
-    mutating func `an update goes on without the port of a sidecar that is scaled to 0`(order: String) throws {
+    @Test(arguments: ["stop-first", "start-first"], [0, 1] as [UInt64])
+    mutating func `an update goes on without the port of an independent sidecar`(
+        order: String, replicas: UInt64
+    ) throws {
         publish([80, 81], replicas: 1)
         play(10) { _, _, _ in .open }
-        swarm.create("app", replicas: 0) {
+        swarm.create("app", replicas: replicas) {
             $0.labels = [SidecarRules.label: "web", SidecarRules.independentLabel: "true"]
         }
         try swarm.update { $0.updateConfig = UpdateConfig(parallelism: 1, order: order) }
@@ -108,10 +110,10 @@ struct ServedPortTests {
     @Test(
         arguments: ["stop-first", "start-first"],
         [
-            (9090, .closed, true), (5005, .closed, true), (5005, .loopback, true), (9090, .loopback, false),
+            (9090, .closed, false), (5005, .closed, true), (5005, .loopback, true), (9090, .loopback, false),
             (8080, .closed, false), (8080, .loopback, false),
         ] as [(UInt16, Listeners.State, Bool)])
-    mutating func `a side port may go away, but not the main one, nor to a wrong address`(
+    mutating func `a debugger's port may go away, but no other`(
         order: String, change: (port: UInt16, state: Listeners.State, completes: Bool)
     ) throws {
         publish([5005, 8080, 9090], replicas: 2)
