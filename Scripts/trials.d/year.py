@@ -161,10 +161,7 @@ class Year:
         return bool(self.ground.api(node).get("/info")["Swarm"]["ControlAvailable"])
 
     def live(self, week: int, deployments: int) -> None:
-        """Once a quarter the clocks are set back during the work.
-
-        They jump ahead only after it, because the jump would use up an update's progress deadline.
-        """
+        """The clocks jump a week ahead after the work. Once a quarter they are also set back during it."""
         previews = (deployments - deployments // 6) // 2
         with ThreadPoolExecutor(STACKS_AT_ONCE) as stacks, ThreadPoolExecutor(1) as machines:
             work: list[Future[None]] = [stacks.submit(self.release, deployments - 2 * previews)]
