@@ -61,7 +61,7 @@ import Testing
         }
     }
 
-    @Test func `a registry must confirm an image to whoever may want it again`() {
+    @Test func `a registry must confirm that an image's users can fetch it again`() {
         let use = ImageUse(isCurrent: true, hasLogin: false)
         var image = image("id", [Self.tag, Self.pinned])
         #expect(lookups(image, [:]) == ["tag+login", "digest+login"])

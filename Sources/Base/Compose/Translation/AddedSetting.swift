@@ -36,7 +36,7 @@ struct AddedSetting: Sendable, Equatable {
         case .cpuLimit: return old.taskTemplate.resources?.limits?.nanoCPUs ?? 0 != 0
         case .sidecar: return old.isSidecar
         case .independence(let partner):
-            // With another partner, it is created anew.
+            // With another partner, it is recreated.
             return old.labels?[SidecarRules.independentLabel] != nil || old.labels?[SidecarRules.label] != partner
         case .noNetwork: return old.attachments.contains { $0.target == "none" }
         case .recursion(let target, _):

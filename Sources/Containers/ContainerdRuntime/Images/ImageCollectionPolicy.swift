@@ -75,7 +75,7 @@ package struct ImageCollectionPolicy: Sendable, Equatable {
             + unused.filter { $0.isCopy || $0.buildNames == 0 && Self.isFromRegistries($0) }
     }
 
-    /// What shows that whoever may want a candidate can get it again. Nil if it must stay.
+    /// The lookups that show that a candidate's users can fetch it again. Nil if it must stay.
     ///
     /// `uses` is nil if no manager could say. Any name may then be that of a service without a login.
     static func lookups(beforeRemoving image: Image, uses: [String: ImageUse]?) -> [Lookup]? {

@@ -7,7 +7,7 @@ import SwarmCore
 import SwarmModel
 
 /// Removes unused images when their disk fills. What tasks have pulled, and nothing names any more, simply goes. Any
-/// other image goes only after its registry has confirmed it to whoever may want it again. A superseded build or a copy
+/// other image goes only after its registry has confirmed that its users can pull it. A superseded build or a copy
 /// from another node is removed unless the swarm needs it here.
 package struct ImageCollector: Sendable {
     private let images: ImageService
