@@ -6,12 +6,17 @@ package import SwarmModel
 package struct Table<Object: SwarmObject>: Sendable {
     /// Objects have dozens of fields that are counted references. Where a write finds a snapshot, its neighbours in the
     /// tree are copied with it: in a box each of them costs one count.
-    private final class Row: Sendable {
+    private final class Row: Sendable, Hashable {
         let object: Object
 
         init(_ object: Object) { self.object = object }
+
+        static func == (one: Row, other: Row) -> Bool { one === other }
+        func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
     }
     private var rows: TreeDictionary<ObjectID, Row> = [:]
+    /// The same rows. Subtracting two versions of a tree set skips the nodes that they share.
+    private var written: TreeSet<Row> = []
     private var idsByName: TreeDictionary<String, ObjectID> = [:]
     /// All identifiers in their order; nil when they are sorted only when somebody asks.
     private var order: [ObjectID]?
@@ -69,9 +74,25 @@ package struct Table<Object: SwarmObject>: Sendable {
     package func forEach(_ body: (Object) -> Void) { for row in rows.values { body(row.object) } }
     package func count(where matches: (Object) -> Bool) -> Int { rows.values.count { matches($0.object) } }
 
+    /// Calls back with each object that differs in an earlier copy of this table, in no order. It reads no others.
+    package func forEachChange(since earlier: Table, _ body: (_ old: Object?, _ new: Object?) -> Void)
+    where Object: Equatable {
+        let added = written.subtracting(earlier.written)
+        var count = earlier.count
+        for row in added {
+            let old = earlier[row.object.id]
+            if old == nil { count += 1 }
+            if old != row.object { body(old, row.object) }
+        }
+        guard count != rows.count else { return }
+        for row in earlier.written.subtracting(written) where !contains(row.object.id) { body(row.object, nil) }
+    }
+
     package mutating func put(_ object: Object) {
-        let before = rows.updateValue(Row(object), forKey: object.id)
-        if before == nil { note(object.id) }
+        let row = Row(object)
+        let before = rows.updateValue(row, forKey: object.id)
+        if let before { written.remove(before) } else { note(object.id) }
+        written.insert(row)
         let (old, name) = (before?.object.uniqueName, object.uniqueName)
         guard old != name else { return }
         if let old { idsByName[old.lowercased()] = nil }
@@ -80,7 +101,9 @@ package struct Table<Object: SwarmObject>: Sendable {
 
     @discardableResult
     package mutating func remove(_ id: ObjectID) -> Object? {
-        guard let old = rows.removeValue(forKey: id)?.object else { return nil }
+        guard let row = rows.removeValue(forKey: id) else { return nil }
+        written.remove(row)
+        let old = row.object
         if let name = old.uniqueName { idsByName[name.lowercased()] = nil }
         if let place = order.map({ Self.place(of: id, in: $0) }) { order?.remove(at: place) }
         return old
