@@ -14,16 +14,10 @@ struct AddressBook {
         var isPredecessors: Bool
     }
 
-    /// The last task that had an address which is free now.
-    private struct FormerHolder {
-        var endedAt: Timestamp
-        var taskID: ObjectID
-        /// The orchestrator has not yet decided whether to replace the task.
-        var awaitsRestart: Bool
-    }
-
-    private(set) var freeCount: Int
-    private var taken: Set<IPv4Address> = []
+    /// Of the draft and of its snapshot. An address that this plan frees stays in use: parts of it may be rejected.
+    private var stored: [NetworkAddresses] = []
+    /// Whether an address is taken, where this pass has decided it.
+    private var decided: [IPv4Address: Bool] = [:]
     /// By task ID.
     private var reservations: [ObjectID: Reservation] = [:]
     private let range: ClosedRange<IPv4Address>
@@ -32,9 +26,13 @@ struct AddressBook {
     private var position = 0
     /// How many addresses the search for one that was never used has passed.
     private var searched: Int = 0
+    /// The store's record of freed addresses, oldest first.
+    private var recorded: [IPv4Address] = []
+    private lazy var recordedSet: Set<IPv4Address> = Set(recorded)
     /// Addresses that were in use before, in the order in which they were freed. Some may be taken again.
-    private var freed: ArraySlice<IPv4Address> = []
-    private var usedBefore: Set<IPv4Address> = []
+    private lazy var freed: ArraySlice<IPv4Address> = (unrecorded() + recorded).filter(range.contains)[...]
+    /// Reserved addresses that this pass has released. They come after those.
+    private var released: ArraySlice<IPv4Address> = []
 
     /// A book in which only the network's own addresses are used; nil if the network has no room at all.
     init?(of network: Network) {
@@ -45,7 +43,6 @@ struct AddressBook {
         guard first <= last else { return nil }
         range = first...last
         count = Int(last.value - first.value) + 1
-        freeCount = count
         take(gateway)
         // The node's own address on the routing mesh.
         if network.spec.ingress == true { take(subnet.broadcast.advanced(by: -1)) }
@@ -53,63 +50,59 @@ struct AddressBook {
 
     init?(of network: Network, in draft: StoreDraft, replacements: [Replacement]) {
         self.init(of: network)
-        var highest: IPv4Address?
-        var holders: [IPv4Address: FormerHolder] = [:]
-        // An address that this plan frees stays in use: parts of a plan may be rejected.
-        for store in [draft.store, draft.base] {
-            for address in store.virtualIPs(onNetwork: network.id) { take(address) }
-            store.forEachTask(onNetwork: network.id) { task in
-                guard let address = task.address(on: network.id) else { return }
-                highest = max(highest ?? address, address)
-                guard task.status.state.isTerminal else { return take(address) }
-                if let known = holders[address], (known.endedAt, known.taskID) >= (task.status.timestamp, task.id) {
-                    return
-                }
-                let awaitsRestart = task.desiredState <= .running && task.serviceID != nil && task.jobIteration == nil
-                holders[address] = FormerHolder(
-                    endedAt: task.status.timestamp, taskID: task.id, awaitsRestart: awaitsRestart)
-            }
+        stored = [draft.store, draft.base].map { $0.lookups.addresses[network.id] }
+        if let highest = stored.compactMap(\.highest).max(), range.contains(highest) {
+            position = Int(highest.value - range.lowerBound.value + 1) % count
         }
-        if let highest, range.contains(highest) { position = Int(highest.value - range.lowerBound.value + 1) % count }
-        let recorded: [IPv4Address] = draft.base.freed.addresses(onNetwork: network.id)
-        usedBefore = Set(recorded)
-        // These were freed under an earlier release, or too long ago for the record.
-        let earlier: [IPv4Address] = holders.filter { !usedBefore.contains($0.key) }
-            .sorted { ($0.value.endedAt, $0.key) < ($1.value.endedAt, $1.key) }.map(\.key)
-        usedBefore.formUnion(earlier)
-        freed = (earlier + recorded).filter(range.contains)[...]
-        reserve(for: replacements.filter { $0.networkIDs.contains(network.id) }, holders)
-    }
-
-    private mutating func reserve(for replacements: [Replacement], _ holders: [IPv4Address: FormerHolder]) {
-        let successors = Dictionary(replacements.map { ($0.predecessorID, $0.taskID) }) { _, newer in newer }
-        for (address, holder) in holders where !taken.contains(address) {
-            if let successor = successors[holder.taskID] {
-                reservations[successor] = Reservation(address: address, isPredecessors: true)
-                take(address)
-            } else if holder.awaitsRestart {
-                take(address)
-            }
+        recorded = draft.base.freed.addresses(onNetwork: network.id)
+        let own: [Replacement] = replacements.filter { $0.networkIDs.contains(network.id) }
+        let successors = Dictionary(own.map { ($0.predecessorID, $0.taskID) }) { _, newer in newer }
+        for (predecessor, successor) in successors {
+            guard let address = draft.store.tasks[predecessor]?.address(on: network.id), decided[address] == nil,
+                !isInUse(address), lastHolder(of: address)?.taskID == predecessor
+            else { continue }
+            reservations[successor] = Reservation(address: address, isPredecessors: true)
+            take(address)
         }
-        for replacement in replacements where reservations[replacement.taskID] == nil {
-            guard let address = nextFree() else { return }
+        for replacement in own where reservations[replacement.taskID] == nil {
+            guard let address = nextFree() else { break }
             reservations[replacement.taskID] = Reservation(address: address, isPredecessors: false)
             take(address)
         }
     }
 
-    func isTaken(_ address: IPv4Address) -> Bool { taken.contains(address) }
+    /// It reads every address that has a holder.
+    var freeCount: Int {
+        count - Set(stored.flatMap(\.all)).union(decided.keys).count { range.contains($0) && isTaken($0) }
+    }
+
+    func isTaken(_ address: IPv4Address) -> Bool {
+        decided[address] ?? (isInUse(address) || lastHolder(of: address)?.awaitsRestart == true)
+    }
+
+    private func isInUse(_ address: IPv4Address) -> Bool { stored.contains { $0.isInUse(address) } }
+
+    private func lastHolder(of address: IPv4Address) -> NetworkAddresses.FormerHolder? {
+        stored.flatMap { $0.formerHolders(of: address) }.max { ($0.endedAt, $0.taskID) < ($1.endedAt, $1.taskID) }
+    }
+
+    /// The addresses that were freed under an earlier release, or too long ago for the record. Oldest first.
+    private func unrecorded() -> [IPv4Address] {
+        Set(stored.flatMap(\.all)).subtracting(recorded)
+            .compactMap { address in lastHolder(of: address).map { ($0.endedAt, address) } }.sorted { $0 < $1 }.map(\.1)
+    }
 
     /// The next address that was never used, or else the one that has been free longest. It stays free until taken.
     mutating func nextFree() -> IPv4Address? {
-        guard freeCount > 0 else { return nil }
         while searched < count {
             let address: IPv4Address = range.lowerBound.advanced(by: position)
-            if !taken.contains(address), !usedBefore.contains(address) { return address }
+            if !recordedSet.contains(address), !isTaken(address), lastHolder(of: address) == nil { return address }
             (position, searched) = ((position + 1) % count, searched + 1)
         }
-        while let oldest = freed.first, taken.contains(oldest) { freed = freed.dropFirst() }
-        return freed.first
+        while let oldest = freed.first, isTaken(oldest) { freed = freed.dropFirst() }
+        if let oldest = freed.first { return oldest }
+        while let oldest = released.first, isTaken(oldest) { released = released.dropFirst() }
+        return released.first
     }
 
     /// The address that the task would get.
@@ -122,13 +115,9 @@ struct AddressBook {
     mutating func assign(_ address: IPv4Address, to taskID: ObjectID) {
         take(address)
         guard let reserved = reservations.removeValue(forKey: taskID)?.address, reserved != address else { return }
-        taken.remove(reserved)
-        guard range.contains(reserved) else { return }
-        freeCount += 1
-        freed.append(reserved)
+        decided[reserved] = false
+        if range.contains(reserved) { released.append(reserved) }
     }
 
-    mutating func take(_ address: IPv4Address) {
-        if taken.insert(address).inserted, range.contains(address) { freeCount -= 1 }
-    }
+    mutating func take(_ address: IPv4Address) { decided[address] = true }
 }

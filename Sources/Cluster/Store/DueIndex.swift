@@ -25,6 +25,11 @@ struct DueIndex: Sendable {
         times[position(of: now)...].flatMap { members[$0] ?? [] }
     }
 
+    /// In no order.
+    func due(after time: Timestamp) -> [ObjectID] { times[..<position(of: time)].flatMap { members[$0] ?? [] } }
+
+    var isEmpty: Bool { times.isEmpty }
+
     /// The earliest time of an object that still exists.
     func next(where exists: (ObjectID) -> Bool) -> Timestamp? {
         times.last { members[$0]?.contains(where: exists) == true }

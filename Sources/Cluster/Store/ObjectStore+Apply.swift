@@ -99,6 +99,7 @@ extension ObjectStore {
     }
 
     private mutating func relink(_ before: StoreObject?, _ after: StoreObject?) {
+        lookups.replace(before, with: after)
         if !sidecarIndex.isEmpty { for other in companions(of: after ?? before) { noteChange(of: other, at: index) } }
         switch after ?? before {
         case .task:
@@ -112,7 +113,6 @@ extension ObjectStore {
             if case .service(let service)? = after { new = service.referencedNetworkIDs }
             for network in old.subtracting(new) { servicesByNetwork.remove(service.id, under: network) }
             for network in new.subtracting(old) { servicesByNetwork.insert(service.id, under: network) }
-            relinkVirtualIPs(before, after)
             if service.spec.isJob { relinkJob(service, before, after) }
             if service.spec.isSidecar || !sidecarIndex.isEmpty {
                 sidecarIndex.replace(services[service.id], with: after == nil ? nil : service)
@@ -235,23 +235,6 @@ extension ObjectStore {
         for child in jobsByParent.unordered(job.spec.name.lowercased()) { noteChange(of: child, at: index) }
         guard after != nil else { return }
         for name in job.spec.parentJobNames { jobsByParent.insert(job.id, under: name.lowercased()) }
-    }
-
-    private mutating func relinkVirtualIPs(_ before: StoreObject?, _ after: StoreObject?) {
-        guard case .service(let service)? = after ?? before else { return }
-        var (old, new): ([EndpointVirtualIP], [EndpointVirtualIP]) = ([], [])
-        if case .service(let service)? = before { old = service.endpoint.virtualIPs ?? [] }
-        if case .service(let service)? = after { new = service.endpoint.virtualIPs ?? [] }
-        guard old != new else { return }
-        for virtualIP in old {
-            guard let network = virtualIP.networkID, let address = virtualIP.addr?.address else { continue }
-            virtualIPsByNetwork[network]?.remove(HeldVirtualIP(service: service.id, address: address))
-            if virtualIPsByNetwork[network]?.isEmpty == true { virtualIPsByNetwork[network] = nil }
-        }
-        for virtualIP in new {
-            guard let network = virtualIP.networkID, let address = virtualIP.addr?.address else { continue }
-            virtualIPsByNetwork[network, default: []].insert(HeldVirtualIP(service: service.id, address: address))
-        }
     }
 }
 

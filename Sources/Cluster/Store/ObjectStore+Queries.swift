@@ -11,20 +11,19 @@ extension ObjectStore {
 
     /// The services whose template refers to a secret, in the order of their names.
     package func services(usingSecret id: ObjectID) -> [Service] {
-        byName { $0.secrets?.contains { $0.secretID == id } == true }
+        byName(using: id) { $0.secrets?.contains { $0.secretID == id } == true }
     }
 
     /// The services whose template refers to a config, in the order of their names.
     package func services(usingConfig id: ObjectID) -> [Service] {
-        byName { $0.configs?.contains { $0.configID == id } == true }
+        byName(using: id) { $0.configs?.contains { $0.configID == id } == true }
     }
 
     /// The routing mesh's network, if there is one.
-    package var ingressNetwork: Network? { networks.sorted.first { $0.spec.ingress == true } }
+    package var ingressNetwork: Network? { lookups.catalog.ingressID.flatMap { networks[$0] } }
 
-    private func byName(where matches: (ContainerSpec) -> Bool) -> [Service] {
-        var found: [Service] = []
-        services.forEach { if $0.spec.taskTemplate.containerSpec.map(matches) == true { found.append($0) } }
-        return found.sorted { ($0.spec.name, $0.id) < ($1.spec.name, $1.id) }
+    private func byName(using file: ObjectID, where matches: (ContainerSpec) -> Bool) -> [Service] {
+        services(with: .file(file)).filter { $0.spec.taskTemplate.containerSpec.map(matches) == true }
+            .sorted { ($0.spec.name, $0.id) < ($1.spec.name, $1.id) }
     }
 }

@@ -26,8 +26,8 @@ package struct ObjectStore: Sendable {
     }
     package internal(set) var freed: FreedAddresses { get { fields.freed } _modify { yield &fields.freed } }
     /// Tasks that wait for the planner: for their addresses, for a node, to be forgotten.
-    var newTasks: TreeSet<ObjectID> { get { fields.newTasks } _modify { yield &fields.newTasks } }
-    var pendingTasks: TreeSet<ObjectID> { get { fields.pendingTasks } _modify { yield &fields.pendingTasks } }
+    var newTasks: ChangeSet { get { fields.newTasks } _modify { yield &fields.newTasks } }
+    var pendingTasks: ChangeSet { get { fields.pendingTasks } _modify { yield &fields.pendingTasks } }
     var removableTasks: TreeSet<ObjectID> { get { fields.removableTasks } _modify { yield &fields.removableTasks } }
     var downNodes: TreeSet<ObjectID> { get { fields.downNodes } _modify { yield &fields.downNodes } }
     /// What the planner found out about this history; travels with snapshots, is no part of images.
@@ -49,9 +49,6 @@ package struct ObjectStore: Sendable {
     var bookings: TreeDictionary<ObjectID, NodeBooking> { get { fields.bookings } _modify { yield &fields.bookings } }
     var tasksByNetwork: MultiIndex { get { fields.tasksByNetwork } _modify { yield &fields.tasksByNetwork } }
     var servicesByNetwork: MultiIndex { get { fields.servicesByNetwork } _modify { yield &fields.servicesByNetwork } }
-    var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> {
-        get { fields.virtualIPsByNetwork } _modify { yield &fields.virtualIPsByNetwork }
-    }
     /// Removed services that still have tasks.
     var removedServices: TreeSet<ObjectID> { get { fields.removedServices } _modify { yield &fields.removedServices } }
     var resourcesByKind: MultiIndex { get { fields.resourcesByKind } _modify { yield &fields.resourcesByKind } }
@@ -63,6 +60,7 @@ package struct ObjectStore: Sendable {
     }
     package internal(set) var usage: SwarmUsage { get { fields.usage } _modify { yield &fields.usage } }
     package internal(set) var volumes: VolumeIndex { get { fields.volumes } _modify { yield &fields.volumes } }
+    package internal(set) var lookups: Lookups { get { fields.lookups } _modify { yield &fields.lookups } }
 
     package init() {}
 
@@ -71,10 +69,11 @@ package struct ObjectStore: Sendable {
     package func tasks(onNode id: ObjectID) -> [SwarmTask] { tasksByNode[id].compactMap { tasks[$0] } }
     package func booking(ofNode id: ObjectID) -> NodeBooking { bookings[id] ?? NodeBooking() }
     /// Tasks without addresses, by identifier.
-    package var newTaskIDs: [ObjectID] { newTasks.sorted() }
+    package var newTaskIDs: [ObjectID] { newTasks.ids.sorted() }
+    package var newTaskCount: Int { newTasks.count }
     /// Calls back with every task without a node, in no order.
     package func forEachPendingTask(_ body: (SwarmTask) -> Void) {
-        for task in pendingTasks { tasks.visit(task, body) }
+        for task in pendingTasks.ids { tasks.visit(task, body) }
     }
     /// Nodes that are down, by identifier.
     package var nodesDown: [Node] { downNodes.sorted().compactMap { nodes[$0] } }
@@ -111,8 +110,6 @@ package struct ObjectStore: Sendable {
     package func services(onNetwork id: ObjectID) -> [Service] {
         servicesByNetwork[id].compactMap { services[$0] }
     }
-    /// The virtual IPs that services hold on a network, in no order.
-    package func virtualIPs(onNetwork id: ObjectID) -> [IPv4Address] { virtualIPsByNetwork[id]?.map(\.address) ?? [] }
     /// The jobs that name this service in `cron.after`, by identifier.
     package func childJobIDs(of name: String) -> [ObjectID] { jobsByParent[name.lowercased()] }
     /// The custom resources of one kind, by identifier.
@@ -138,8 +135,8 @@ package struct ObjectStore: Sendable {
         var featureLevelInUse: FeatureLevel = FeatureLevel.base
         var unknownFields: UnknownFields = UnknownFields()
         var freed: FreedAddresses = FreedAddresses()
-        var newTasks: TreeSet<ObjectID> = []
-        var pendingTasks: TreeSet<ObjectID> = []
+        var newTasks: ChangeSet = ChangeSet()
+        var pendingTasks: ChangeSet = ChangeSet()
         var removableTasks: TreeSet<ObjectID> = []
         var downNodes: TreeSet<ObjectID> = []
         var settled: SettledServices = SettledServices()
@@ -152,7 +149,6 @@ package struct ObjectStore: Sendable {
         var bookings: TreeDictionary<ObjectID, NodeBooking> = [:]
         var tasksByNetwork: MultiIndex = MultiIndex()
         var servicesByNetwork: MultiIndex = MultiIndex()
-        var virtualIPsByNetwork: TreeDictionary<ObjectID, TreeSet<HeldVirtualIP>> = [:]
         var removedServices: TreeSet<ObjectID> = []
         var resourcesByKind: MultiIndex = MultiIndex()
         var jobsByParent: MultiIndex = MultiIndex()
@@ -160,6 +156,7 @@ package struct ObjectStore: Sendable {
         var wantedTasks: WantedTaskCounts = WantedTaskCounts()
         var usage: SwarmUsage = SwarmUsage()
         var volumes: VolumeIndex = VolumeIndex()
+        var lookups: Lookups = Lookups()
     }
 }
 
@@ -177,11 +174,6 @@ extension ObjectStore {
         case .resource: resources[id].map { .resource($0) }
         }
     }
-}
-
-struct HeldVirtualIP: Sendable, Hashable {
-    var service: ObjectID
-    var address: IPv4Address
 }
 
 /// Which objects refer to another one; ids come out sorted, so that no hash order escapes.

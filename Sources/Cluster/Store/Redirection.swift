@@ -6,7 +6,7 @@ package import SwarmModel
 /// Each node is excused once for a slot, so an image that fits nowhere still fails its update.
 package enum Redirection {
     /// How long a rejection is held against its node. The slot's history keeps the task for as long.
-    private static let period: Duration = .seconds(900)
+    package static let period: Duration = .seconds(900)
 
     /// When the task's rejection stops counting. Nil if it has, or if there was none.
     package static func expiry(of task: SwarmTask, at now: Timestamp) -> Timestamp? {

@@ -26,6 +26,9 @@ package struct SettledServices: Sendable {
     package fileprivate(set) var hasCheckedDates: Bool = false
     /// The leader's. A wait that is overdue by up to two days is taken to be over: managers may have been off.
     package var clock = SteadyClock(slack: .seconds(48 * 3600))
+    /// The tasks that wait for a node, and those that wait for addresses.
+    package internal(set) var parked: ParkedTasks = ParkedTasks()
+    package internal(set) var addressWait: AddressWait?
 
     package init() {}
 

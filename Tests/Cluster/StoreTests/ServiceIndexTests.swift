@@ -35,7 +35,7 @@ import Testing
         for _ in 0..<400 {
             changeSomething()
             let held = store.services.sorted.flatMap { $0.endpoint.virtualIPs ?? [] }.filter { $0.networkID == "n0" }
-            #expect(store.virtualIPs(onNetwork: "n0").sorted() == held.compactMap { $0.addr?.address }.sorted())
+            #expect(Set(store.lookups.addresses["n0"].all) == Set(held.compactMap { $0.addr?.address }))
             let lost = Set(store.tasks.sorted.compactMap(\.serviceID)).subtracting(store.services.ids)
             #expect(store.lostServices == lost.sorted())
         }

@@ -19,16 +19,9 @@ package struct SecretRotation {
 
     package init(of secret: Secret, in store: ObjectStore) {
         (self.secret, self.store) = (secret, store)
-        var found: [Secret] = store.secrets[secret.id].map { [$0] } ?? []
-        if let stack = secret.spec.labels?[StackLabel.namespace] {
-            let base: String = secret.baseName
-            found = []
-            store.secrets.forEach {
-                if $0.baseName == base, $0.spec.labels?[StackLabel.namespace] == stack { found.append($0) }
-            }
-            found.sort { $0.id < $1.id }
-        }
-        versions = found
+        let isInStack: Bool = secret.spec.labels?[StackLabel.namespace] != nil
+        let ids: [ObjectID] = isInStack ? store.lookups.catalog.versions(of: secret) : [secret.id]
+        versions = ids.compactMap { store.secrets[$0] }
     }
 
     package static func command(for secret: Secret, data: String) -> LeaderCommand {
@@ -163,8 +156,6 @@ extension Secret {
             "a rotation has replaced this value of secret \(baseName). Use the current value, or restore this one with "
                 + "`swarmctl secret rotate`")
     }
-
-    fileprivate var baseName: String { spec.labels?[StackLabel.versionOf] ?? spec.name }
 
     /// It is no password hash, and is stored only where the current value is.
     fileprivate static func fingerprint(of data: String) -> String {
