@@ -11,6 +11,8 @@ struct Congestion: Sendable {
 
     /// Zero while everything is on time.
     private(set) var delay: Duration = .zero
+    /// The longest single delay since the node last took it.
+    var longest: (length: Duration, end: Instant)?
     /// Whether the last answer came as a datagram.
     private var hasDatagrams: Bool = true
     private var probes: [(sequence: UInt64, target: NodeID, sentAt: Instant)] = []
@@ -23,8 +25,10 @@ struct Congestion: Sendable {
     /// Datagrams are late, and not lost. A probe over a stream would only add a handshake to the load.
     var avoidsStreams: Bool { delay > .zero && hasDatagrams }
 
-    mutating func note(lateness: Duration) {
-        if lateness > threshold { delay = min(max(delay, lateness), Self.maximumDelay) }
+    mutating func note(lateness: Duration, at now: Instant) {
+        guard lateness > threshold else { return }
+        delay = min(max(delay, lateness), Self.maximumDelay)
+        if lateness > longest?.length ?? .zero { longest = (lateness, now) }
     }
 
     mutating func noteProbe(_ sequence: UInt64, of target: NodeID, at now: Instant) {
@@ -37,7 +41,7 @@ struct Congestion: Sendable {
     mutating func noteAnswer(_ sequence: UInt64, by speaker: NodeID?, at now: Instant) {
         hasDatagrams = speaker != nil
         guard let index = probes.firstIndex(where: { $0.sequence == sequence && $0.target == speaker }) else { return }
-        note(lateness: now - probes.remove(at: index).sentAt)
+        note(lateness: now - probes.remove(at: index).sentAt, at: now)
     }
 
     /// Whether another exchange, with its handshake, may begin.

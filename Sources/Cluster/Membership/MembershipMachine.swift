@@ -167,6 +167,9 @@ package struct MembershipMachine: Sendable {
     package var delay: Duration { isLarge ? congestion.delay : .zero }
     package var queuedRumours: Int { queue.count }
 
+    /// The longest delay of an answer or of this node's own timer since the last call, in a cluster of any size.
+    package mutating func takeDelay() -> (length: Duration, end: Instant)? { congestion.longest.take() }
+
     // MARK: Steps
 
     private mutating func join(_ addresses: [PeerAddress], at now: Instant) -> [MembershipEffect] {
@@ -230,7 +233,7 @@ package struct MembershipMachine: Sendable {
         guard !mutations.contains(.ignoresOwnPauses) else { return }
         // What became due by the last event itself was due only then.
         guard let due = nextDeadline.map({ max($0, clock) }) else { return }
-        congestion.note(lateness: now - due)
+        congestion.note(lateness: now - due, at: now)
         guard now - due > configuration.ownPauseThreshold else { return }
         statistics.ownPauses += 1
         let missed = (now - due).wholeNanoseconds / max(configuration.probeInterval.wholeNanoseconds, 1)

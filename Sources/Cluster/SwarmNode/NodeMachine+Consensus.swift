@@ -39,7 +39,7 @@ extension NodeMachine {
         }
         guard let node = nodeIDs[message.to], manager?.levels.outdated.contains(node) != true else { return [] }
         let plain = PeerMessage.raft(message, epoch: epoch)
-        let allowance = starvation.allowance?.wholeNanoseconds
+        let allowance = requestedAllowance?.wholeNanoseconds
         return post((try? plain.setting(.stallAllowance, to: allowance)) ?? plain, to: node)
     }
 

@@ -63,7 +63,7 @@ extension NodeMachine {
         if managerWatch.receive(answer, from: id) { raft.allowances[Self.memberID(of: id)] = nil }
         guard answer != .silent else { return hostSilent(id, at: now, time) }
         hosts[id]?.hasRefused = answer == .refused
-        if answer == .refused, gossip?.isLarge == true { manager?.nodesToCheck.insert(id) }
+        if answer == .refused, overload.allowance > .zero { manager?.nodesToCheck.insert(id) }
         hostAnswered(id, at: now)
         return []
     }

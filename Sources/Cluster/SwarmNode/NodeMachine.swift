@@ -87,7 +87,9 @@ package struct NodeMachine: Sendable {
     var stalls: StallDetector
     var starvation: Starvation
     var managerWatch: ManagerWatch
-    var overload = Overload()
+    var overload: Overload
+    /// When the last heartbeat went to the leader, until an answer arrives.
+    var beatSentAt: Instant?
     var demotions: [PendingDemotion] = []
 
     // Gossip
@@ -129,6 +131,7 @@ package struct NodeMachine: Sendable {
         stalls = StallDetector(heartbeatInterval: setup.raft.heartbeatInterval)
         starvation = Starvation(electionTimeout: setup.raft.electionTimeout)
         managerWatch = ManagerWatch(electionTimeout: setup.raft.electionTimeout)
+        overload = Overload(threshold: setup.gossip?.configuration.probeTimeout ?? setup.raft.heartbeatInterval)
         (epoch, isForced) = (setup.epoch, setup.isForced)
         generator = SeededGenerator(seed: seed)
         // Not from 1: what was asked before a restart may be answered after it, and is no answer to what is asked then.
@@ -433,7 +436,9 @@ package struct NodeMachine: Sendable {
         var effects: [NodeEffect] = []
         let (before, removed, admitted) = (session.leader, session.removed, session.admitted)
         let managers = session.managers
-        for effect in session.receive(event, at: now) {
+        let results = session.receive(event, at: now)
+        measureHeartbeat(event, results, at: now)
+        for effect in results {
             switch effect {
             case .send(let message, let node): effects += post(.toManager(message), to: node)
             case .assign(let assignment):

@@ -1,10 +1,10 @@
 import SwarmCore
 import SwarmModel
 
-/// Tells a busy manager of a large swarm from a lost one, by probing its host while it is silent.
+/// Tells a busy manager from a lost one, by probing its host while it is silent.
 ///
-/// A new leader has to open a session with every node, so an election makes an overload worse. A manager therefore
-/// gets ``Overload/allowance`` unless its host refuses connections, because the daemon has exited, or does not answer.
+/// A new leader has to open a session with every node, so an election makes an overload worse. A late manager
+/// keeps its allowance unless its host refuses connections, because the daemon has exited, or does not answer.
 struct ManagerWatch: Sendable {
     private struct Entry: Sendable {
         var heardAt: Instant
@@ -26,7 +26,7 @@ struct ManagerWatch: Sendable {
         var due: [ObjectID] = []
         for (manager, entry) in entries where entry.probeAt <= now {
             entries[manager]?.probeAt = now + NodeMachine.hostAskInterval / 2 + (now - entry.heardAt) / 8
-            if now - entry.heardAt > Overload.allowance { entries[manager] = nil } else { due.append(manager) }
+            if now - entry.heardAt > Overload.maximumAllowance { entries[manager] = nil } else { due.append(manager) }
         }
         return due.sorted()
     }

@@ -5,7 +5,6 @@ import SwarmCore
 /// Without that, each stall of a leader, or of a follower that the quorum needs, causes an election. The manager
 /// reports it itself, because its peers cannot tell a stall from a crash, after which they must elect quickly.
 struct Starvation: Sendable {
-    static let maximumAllowance: Duration = .seconds(10)
     /// Stalls are forgotten once there has been none for this long.
     static let memory: Duration = .seconds(120)
 
@@ -21,12 +20,12 @@ struct Starvation: Sendable {
         if let last = lastStallAt, now - last > Self.memory { (lastStallAt, longest, allowance) = (nil, .zero, nil) }
         guard let stall, stall >= threshold else { return }
         longest = max(longest, stall)
-        if lastStallAt != nil { allowance = min(longest * 2, Self.maximumAllowance) }
+        if lastStallAt != nil { allowance = min(longest * 2, Overload.maximumAllowance) }
         lastStallAt = now
     }
 }
 
 extension PeerField where Value == Int64 {
-    /// On Raft messages: the sender's ``Starvation/allowance``, in nanoseconds.
+    /// On Raft messages: the sender's ``NodeMachine/requestedAllowance``, in nanoseconds.
     static let stallAllowance: PeerField = PeerField("stall-allowance")
 }
