@@ -260,10 +260,10 @@ extension ContainerdRuntimeService {
     }
 
     package func kill(_ containerID: String, signal: String) async throws(SwarmError) {
-        try await kill(containerID, signal: signal, isUrgent: false)
+        try await kill(containerID, signal: signal, isDirect: false)
     }
 
-    private func kill(_ containerID: String, signal: String, isUrgent: Bool) async throws(SwarmError) {
+    private func kill(_ containerID: String, signal: String, isDirect: Bool) async throws(SwarmError) {
         _ = try table.record(of: containerID)
         let number = try SignalName.number(signal)
         // A frozen process handles no signal.
@@ -273,7 +273,7 @@ extension ContainerdRuntimeService {
         if table[containerID].pid != nil {
             broadcast(.signalled(containerID: containerID, signal: Int(number)))
         }
-        if isUrgent, case .running(let pid) = state, !isSandboxed(containerID),
+        if isDirect, case .running(let pid) = state, !isSandboxed(containerID),
             ContainerProcess(pid: pid, containerID: containerID).signal(Int32(clamping: number))
         {
             return
@@ -299,10 +299,9 @@ extension ContainerdRuntimeService {
         keepThawed(containerID)
         defer { table[containerID].operations.thawedCalls -= 1 }
         let gracePeriod = gracePeriod ?? .seconds(10)
-        // Two signals by way of containerd may take longer than this.
-        let isUrgent = gracePeriod < .seconds(1)
+        // containerd starts a runc for each signal. Hundreds of stops at once would leave the heartbeats no CPU.
         do throws(SwarmError) {
-            try await kill(containerID, signal: signal ?? record.stopSignal, isUrgent: isUrgent)
+            try await kill(containerID, signal: signal ?? record.stopSignal, isDirect: true)
         } catch {
             // The grace period begins only when the signal has been delivered.
             if error.code == .conflict { return }
@@ -312,7 +311,7 @@ extension ContainerdRuntimeService {
             guard error.code == .deadlineExceeded else { throw error }
         }
         do throws(SwarmError) {
-            try await kill(containerID, signal: "SIGKILL", isUrgent: isUrgent)
+            try await kill(containerID, signal: "SIGKILL", isDirect: true)
             try await waitForExit(containerID, within: .seconds(30))
         } catch {
             // It ended between the two.

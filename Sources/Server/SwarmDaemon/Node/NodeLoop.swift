@@ -19,13 +19,14 @@ actor NodeLoop {
 
     /// Lets heartbeats, votes and gossip go ahead of the daemon's other threads, containerd and the runtime.
     ///
+    /// Each container's shim competes with this thread. At niceness -15 it weighs as much as 28 of them.
     /// A daemon that may not do this, as in a user namespace, runs at the usual priority.
     static func raisePriority(logger: Logger) {
         eventLoop.execute {
             // SCHED_RESET_ON_FORK: threads and containers that descend from this one must not inherit the priority.
             var parameters: sched_param = sched_param()
             errno = 0
-            if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-5) }
+            if unsafe sched_setscheduler(0, sched_getscheduler(0) | 0x4000_0000, &parameters) == 0 { _ = nice(-15) }
             guard errno != 0 else { return }
             logger.notice("cannot raise the priority of heartbeats, so they may be late under load; grant CAP_SYS_NICE")
         }
