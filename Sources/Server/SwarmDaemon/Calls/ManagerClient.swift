@@ -17,12 +17,23 @@ struct ManagerClient {
         var failure = Self.noManager
         for route in routes() {
             do throws(SwarmError) {
-                return try await DirectClient(driver: driver)
+                let response: Response = try await DirectClient(driver: driver)
                     .call(call, request, to: route, needsManager: true, timeout: timeout)
+                driver.session?.managerBackoff.noteSuccess()
+                return response
             } catch { failure = error }
         }
         throw failure
     }
+
+    /// Records a failed call, and returns how long to wait before repeating it. No feature has a delay of its own.
+    func backOff() -> Duration {
+        var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        let now: Instant = driver.clock.now()
+        return driver.session?.managerBackoff.noteFailure(at: now, using: &generator) ?? ManagerBackoff.maximum
+    }
+
+    func waitToRetry() async { await driver.clock.sleep(for: backOff()) }
 
     /// The other managers, the leader first.
     func routes() -> [PeerRoute] {

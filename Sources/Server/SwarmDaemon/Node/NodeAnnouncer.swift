@@ -38,7 +38,7 @@ final class NodeAnnouncer {
 
     func reset() { (announced, isAnnouncing) = (nil, false) }
 
-    /// Does nothing if the managers are up to date. A later call retries after a failure.
+    /// Does nothing if the managers are up to date. It retries after a failure.
     func announce() {
         guard let session = driver.session, driver.sessionID != nil, !isAnnouncing else { return }
         let identity = session.identity
@@ -57,10 +57,12 @@ final class NodeAnnouncer {
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
+            if !isSent, session === driver.session { await ManagerClient(driver: driver).waitToRetry() }
             guard session === driver.session else { return }
             isAnnouncing = false
             // After a failure it is unknown what the managers have.
             announced = isSent ? content : nil
+            if !isSent { announce() }
         }
     }
 

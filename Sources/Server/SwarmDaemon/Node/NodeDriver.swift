@@ -62,7 +62,7 @@ final class NodeDriver {
     private(set) var tracer: NodeTracer?
 
     private let context: NodeContext
-    private let clock: any NodeClock
+    let clock: any NodeClock
     /// Writes on their way from the API's threads to the loop.
     private nonisolated let writes = Handover(to: NodeLoop.eventLoop)
     private var requests = PendingRequests()
@@ -77,6 +77,7 @@ final class NodeDriver {
     private var metrics = ConsensusMetrics()
     private let plannerMetrics = PlannerMetrics()
     private let loadExchange: NodeLoadExchange
+    private var unusedResources = UnusedResources()
 
     /// The nodes' measured loads. Only the leader has any.
     var nodeLoads: [ObjectID: NodeLoad] { loadExchange.loads(on: nodeID) }
@@ -129,6 +130,7 @@ final class NodeDriver {
         guard generation == self.generation else { return }
         tracer?.receive(event)
         loadExchange.receive(event)
+        unusedResources.receive(event)
         if case .gossip(let gossip) = event { observeGossip?(gossip) }
         if case .peer(.raft, _) = event, let session {
             // With a damaged log, the node may have forgotten its votes. Its answers could undo committed entries.
@@ -262,7 +264,7 @@ final class NodeDriver {
     private func send(_ message: PeerMessage, to route: PeerRoute) {
         // Peers would count a manager's message under a worker's certificate as a violation.
         guard let session, !message.needsManager || session.hasManagerCertificate else { return }
-        let message = loadExchange.annotate(message)
+        let message = UnusedResources.annotate(loadExchange.annotate(message), from: store)
         session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
     }
 
@@ -407,6 +409,8 @@ final class NodeDriver {
     var epoch: UInt64? { holder?.machine.epoch }
     /// The agent's session with the leader.
     var sessionID: SessionID? { holder?.machine.session.session }
+    /// Whether the leader has told this worker that the swarm has no resource of these kinds.
+    func isUnused(_ kinds: [String]) -> Bool { !isManager && unusedResources.contains(kinds, in: sessionID) }
     var assignedTasks: TaskList { holder?.machine.agent.assignment?.tasks ?? TaskList() }
     var knownPeers: [NodeRecord.Peer] { holder?.knownPeers ?? [] }
 }

@@ -28,6 +28,7 @@ final class SwarmSession {
     let damage: SwarmError?
     let agentState: AgentStateStore
     let links: any PeerLinks
+    var managerBackoff: ManagerBackoff = ManagerBackoff()
     private let context: NodeContext
     private let files: CredentialFiles
     /// False while `swarm init` runs. A record on disk would make a restart resume a swarm without keys or objects.

@@ -16,6 +16,8 @@ final class MemorySwitch {
     var blockedCall: (host: String, node: String) = ("", "")
     /// So many answers to joins are lost on their way back.
     var lostGrants = 0
+    /// How often each call was tried, by name.
+    var calls: [String: Int] = [:]
     let clock: ManualClock
     /// Who asked for each open gossip exchange, and under which ticket.
     private var exchanges: [UInt64: (host: String, ticket: UInt64)] = [:]
@@ -120,6 +122,7 @@ struct MemoryPeerNetwork: PeerNetwork {
         @NodeLoop func call(
             _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
         ) async throws(SwarmError) -> [UInt8] {
+            network.calls[call.name, default: 0] += 1
             guard network.blockedCall != (host, route.nodeID), let (from, to) = network.connect(host, to: route.nodeID)
             else {
                 throw SwarmError(.unavailable, "\(route.nodeID) cannot be reached")

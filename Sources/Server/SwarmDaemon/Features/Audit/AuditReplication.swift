@@ -79,9 +79,10 @@ final class AuditReplication {
             return
         }
         var (delivery, generator) = (deliveries[key] ?? Delivery(), SystemRandomNumberGenerator())
-        (delivery.isUnderWay, delivery.retryAt) = (
-            false, context.clock.now() + delivery.backoff.next(using: &generator)
-        )
+        // A manager reports to each of the others, and one that is down must not slow its other calls.
+        let delay: Duration =
+            driver.isManager ? delivery.backoff.next(using: &generator) : ManagerClient(driver: driver).backOff()
+        (delivery.isUnderWay, delivery.retryAt) = (false, context.clock.now() + delay)
         deliveries[key] = delivery
     }
 

@@ -95,18 +95,18 @@ final class EdgeAgent {
 
     /// Without a manager, Traefik keeps its routes and certificates.
     private func follow(_ feed: EdgeFeed) async {
-        var backoff: Backoff = Backoff(initial: .milliseconds(100), maximum: .seconds(2))
-        var generator: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        var failures: Int = 0
         while !Task.isCancelled {
             do throws(SwarmError) {
                 await feed.apply(try await store.difference(from: feed.summary))
-                backoff.reset()
+                failures = 0
             } catch {
-                if backoff.attempts == 10 {
+                failures += 1
+                if failures == 7 {
                     context.logger.warning(
                         "cannot read the edge's routes from a manager", metadata: ["error": "\(error)"])
                 }
-                await context.clock.sleep(for: backoff.next(using: &generator))
+                await view.managers.waitToRetry()
             }
         }
     }

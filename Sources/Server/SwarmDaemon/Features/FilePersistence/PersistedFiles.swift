@@ -12,7 +12,6 @@ import Telemetry
 final class PersistedFiles {
     /// How long a start waits for a manager that can send the file.
     private static let restoreTimeout: Duration = .seconds(30)
-    private static let retryDelay: Duration = .seconds(1)
     /// How long the report of a task's exit waits for the last save.
     private static let exitTimeout: Duration = .seconds(3)
 
@@ -23,6 +22,7 @@ final class PersistedFiles {
         /// The poll or last save in progress. Saves of one file never overlap.
         var work: Task<Void, Never>?
         var hasExited: Bool = false
+        var retryAt: Instant = .zero
         /// Logged once, until it changes or a save succeeds.
         var lastFailure: String?
 
@@ -82,7 +82,7 @@ final class PersistedFiles {
                 let isFinal: Bool = [.permissionDenied, .failedPrecondition, .invalidArgument].contains(error.code)
                 guard !isFinal, context.clock.now() < deadline else { throw error }
             }
-            await context.clock.sleep(for: Self.retryDelay)
+            await view.managers.waitToRetry()
         }
     }
 
@@ -109,7 +109,7 @@ final class PersistedFiles {
     }
 
     private func poll(_ watch: Watch) async {
-        guard await info(of: watch)?.state == .running else { return }
+        guard watch.retryAt <= context.clock.now(), await info(of: watch)?.state == .running else { return }
         await save(watch) { stamp in watch.schedule.observe(stamp, at: context.clock.now()) }
     }
 
@@ -117,7 +117,10 @@ final class PersistedFiles {
         do throws(SwarmError) {
             let stamp: SaveSchedule.Stamp? = try await watch.file.stamp()
             guard isDue(stamp), let stamp, let file = try await watch.file.read(ifStill: stamp) else { return }
-            try await calls.save(file, ofTask: watch.task)
+            do throws(SwarmError) { try await calls.save(file, ofTask: watch.task) } catch {
+                watch.retryAt = context.clock.now() + view.managers.backOff()
+                throw error
+            }
             watch.schedule.didSave(stamp)
             watch.lastFailure = nil
             Self.countSave(result: "ok")

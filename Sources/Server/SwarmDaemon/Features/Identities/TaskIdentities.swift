@@ -141,7 +141,8 @@ final class TaskIdentities {
         do throws(SwarmError) {
             answer = try await issuer.ask(.init(publicKeys: keys.mapValues(\.publicKey.subjectPublicKeyInfo)))
         } catch {
-            for id in ids { fail(id, "no manager has signed: \(error)") }
+            let delay: Duration = view.managers.backOff()
+            for id in ids { fail(id, "no manager has signed: \(error)", retryAfter: delay) }
             return
         }
         version = answer.version
@@ -165,7 +166,8 @@ final class TaskIdentities {
         }
     }
 
-    private func fail(_ id: ObjectID, _ reason: String) {
+    /// Without a delay, the failure concerns only this task, which then has its own backoff.
+    private func fail(_ id: ObjectID, _ reason: String, retryAfter delay: Duration? = nil) {
         guard let entry = entries[id] else { return }
         if entry.report.error == nil {
             var metadata: Logger.Metadata = ["task.id": "\(id)", "error": "\(reason)"]
@@ -174,7 +176,7 @@ final class TaskIdentities {
         }
         var generator: SecureRandom = SecureRandom()
         entry.report.error = reason
-        entry.retryAt = context.clock.now() + entry.backoff.next(using: &generator)
+        entry.retryAt = context.clock.now() + (delay ?? entry.backoff.next(using: &generator))
     }
 
     @concurrent private static func makeKeys(for ids: [ObjectID]) async -> [ObjectID: P256PrivateKey] {

@@ -61,11 +61,21 @@ final class ImagePolicyPresence {
     }
 
     /// Queries a manager once for each new session with the leader, until the task is cancelled.
+    ///
+    /// A worker skips that while neither it nor the leader knows of a policy. Only a quorum's answer removes the file.
     func follow() async {
         var refreshed: SessionID?
+        var skipped: SessionID?
         while await context.clock.tick(every: Self.checkInterval) {
             guard let session = driver.sessionID, session != refreshed else { continue }
-            if await refresh() != nil { refreshed = session }
+            let isUnused: Bool = driver.isUnused([ImagePolicy.kind])
+            if isUnused, skipped == session || !FileManager.default.fileExists(atPath: path) {
+                skipped = session
+            } else if await refresh() != nil {
+                refreshed = session
+            } else {
+                await ManagerClient(driver: driver).waitToRetry()
+            }
         }
     }
 

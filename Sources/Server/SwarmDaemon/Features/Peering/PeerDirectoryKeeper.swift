@@ -11,7 +11,8 @@ import Synchronization
 
 /// Keeps this node's ``PeerDirectory`` current, and the credentials that follow from it.
 ///
-/// A worker asks a manager once in each session with the leader. After that, the leader sends it every change.
+/// A worker asks a manager once in each session with the leader, unless neither it nor the leader knows of a peer. The
+/// leader sends it every change.
 @NodeLoop
 final class PeerDirectoryKeeper {
     struct Update: Codable, Sendable {
@@ -23,6 +24,7 @@ final class PeerDirectoryKeeper {
     private static let query = NodeCall<StoredNode, Void, Update>(
         "peering.directory", since: .automation, request: .empty, response: .json)
     private static let notification = NodeCall<AnyManager, Update, Bool>("nodes.peering.directory", since: .automation)
+    private static let kinds: [String] = [PeerRecord.kind, PeerCrossSignature.kind]
     private static let timeout: Duration = .seconds(3)
     private static let totalTimeout: Duration = .seconds(15)
 
@@ -51,7 +53,10 @@ final class PeerDirectoryKeeper {
     }
 
     /// Whether the node has a session with a leader in which it has not asked yet.
-    var needsQuery: Bool { !isQuerying && driver.sessionID.map { $0 != queriedSession } == true }
+    var needsQuery: Bool {
+        guard !isQuerying, driver.sessionID.map({ $0 != queriedSession }) == true else { return false }
+        return !driver.isUnused(Self.kinds) || inheritedZone != nil || directory != PeerDirectory()
+    }
 
     func inherit(_ zone: NetworkZone?) { inheritedZone = zone }
 
@@ -76,7 +81,7 @@ final class PeerDirectoryKeeper {
         let store: ObjectStore = machine.store
         let current: PeerDirectory.Revision = PeerDirectory.Revision(epoch: machine.epoch, index: store.index)
         guard revision.map({ current >= $0 }) == true else { return }
-        let resources: [CustomResource] = [PeerRecord.kind, PeerCrossSignature.kind].flatMap(store.resources(ofKind:))
+        let resources: [CustomResource] = Self.kinds.flatMap(store.resources(ofKind:))
         let found: [ObjectID: UInt64] = Dictionary(uniqueKeysWithValues: resources.map { ($0.id, $0.version.index) })
         guard found != versions else { return }
         (revision, versions) = (current, found)
@@ -95,7 +100,7 @@ final class PeerDirectoryKeeper {
                 // A swarm with a manager of an older release has no peers.
                 if error.code == .unimplemented { queriedSession = session }
             }
-            if queriedSession != session { try? await Task.sleep(for: .seconds(1)) }
+            if queriedSession != session { await ManagerClient(driver: driver).waitToRetry() }
             isQuerying = false
         }
     }

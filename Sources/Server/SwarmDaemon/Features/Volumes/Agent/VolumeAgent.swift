@@ -20,6 +20,7 @@ final class VolumeAgent {
     private let context: NodeContext
     private let keeper: LocalVolumeKeeper
     private let runner: VolumeJobRunner
+    private let managers: ManagerClient
     private let exchange: Exchange
     private let wakes = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     private var table = VolumeJobTable()
@@ -30,8 +31,9 @@ final class VolumeAgent {
     private var session: Int = 0
     private nonisolated let progressByOperation = Mutex<[ObjectID: VolumeProgress]>([:])
 
-    init(_ context: NodeContext, _ runner: VolumeJobRunner, exchange: @escaping Exchange) {
+    init(_ context: NodeContext, _ runner: VolumeJobRunner, _ managers: ManagerClient, exchange: @escaping Exchange) {
         (self.context, keeper, self.runner, self.exchange) = (context, runner.keeper, runner, exchange)
+        self.managers = managers
     }
 
     nonisolated var progress: [ObjectID: VolumeProgress] { progressByOperation.withLock { $0 } }
@@ -56,7 +58,10 @@ final class VolumeAgent {
         var cancelTimer: CancelTimer?
         for await _ in wakes.stream {
             cancelTimer?()
-            let isSettled: Bool = await report()
+            guard let isSettled = await report() else {
+                cancelTimer = context.clock.schedule(after: managers.backOff()) { self.reportSoon(evenIfEmpty: false) }
+                continue
+            }
             if isSettled { backoff.reset() }
             let interval: Duration = orders.jobs.isEmpty ? Self.idleInterval : Self.jobInterval
             let delay: Duration = isSettled ? interval : min(backoff.next(using: &generator), interval)
@@ -68,8 +73,8 @@ final class VolumeAgent {
         for worker in running { await worker.value }
     }
 
-    /// Returns false if the node should report again soon.
-    private func report() async -> Bool {
+    /// Returns false if the node should report again soon, and nil if the report has failed.
+    private func report() async -> Bool? {
         let (isWanted, session): (Bool, Int) = (isReportWanted || orders != VolumeOrders(), session)
         isReportWanted = false
         do throws(SwarmError) {
@@ -90,7 +95,7 @@ final class VolumeAgent {
         } catch {
             isReportWanted = isReportWanted || isWanted
             context.logger.debug("failed to report the volumes; retrying", metadata: ["error": "\(error)"])
-            return false
+            return nil
         }
     }
 

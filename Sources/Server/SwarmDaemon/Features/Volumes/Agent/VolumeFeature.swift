@@ -36,7 +36,9 @@ final class VolumeFeature: DaemonFeature {
         let backups = VolumeBackupRunner(node, host, room, stagingDirectory: keeper.copies.backupDirectory)
         await backups.recover()
         let runner = VolumeJobRunner(keeper: keeper, transfer: transfer, backups: backups, room: room)
-        let agent = VolumeAgent(node.context, runner) { report throws(SwarmError) in try await self.send(report) }
+        let agent = VolumeAgent(node.context, runner, node.view.managers) { report throws(SwarmError) in
+            try await self.send(report)
+        }
         local = (keeper, agent)
         transfer.offer = { request, caller throws(SwarmError) in try await agent.offer(request, to: caller) }
         node.tasks.checkVolumes = { claims, isStarting throws(SwarmError) in
