@@ -37,8 +37,8 @@ class Alarms:
             return change.get("state.new") == "down"
         return change.get("state.old") == "ready"
 
-    def check(self, report: Report, phase: str, expected_elections: int) -> None:
-        """Reports what happened since the last check."""
+    def check(self, report: Report, phase: str, expected_elections: int, excused: int | None = None) -> None:
+        """Reports what happened since the last check. Alarms about the node `excused` are true ones."""
         living = {f"node{node}" for node in self.ground.alive}
         seen: collections.Counter[str] = collections.Counter()
         for node, stream in self.streams.items():
@@ -49,6 +49,7 @@ class Alarms:
                 report.fault(f"{phase}: node {node} has stopped sending events")
         alarms, elected = seen - self.reported, len(elections(self.ground)) - self.terms
         self.reported, self.terms = seen, self.terms + elected
+        del alarms[f"node{excused}"]
         report.note(f"{phase}: false alarms {alarms.total()}, elections {elected}")
         if alarms:
             report.fault(f"{phase}: false alarms about {dict(alarms)}")

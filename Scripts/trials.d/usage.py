@@ -1,4 +1,4 @@
-"""CPU time and memory of the nodes' processes, read from the kernel without waking them."""
+"""CPU time and memory of the nodes' processes, read from the kernel without waking them, and their CPU weights."""
 
 import subprocess
 import time
@@ -19,6 +19,16 @@ def cpu_seconds(pid: int) -> float:
 
 def anonymous_mebibytes(pid: int) -> float:
     return int(Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0]) / 1024
+
+
+def set_cpu_weight(ground: Ground, node: int, factor: float) -> None:
+    """Multiplies the default weight of the cgroup that holds the node's daemon and containers."""
+    group = f"{ground.name}-{node}"
+    if Path("/sys/fs/cgroup/cpu/cpu.shares").exists():
+        Path(f"/sys/fs/cgroup/cpu/{group}/cpu.shares").write_text(str(round(1024 * factor)))
+    else:
+        Path("/sys/fs/cgroup/cgroup.subtree_control").write_text("+cpu")
+        Path(f"/sys/fs/cgroup/{group}/cpu.weight").write_text(str(round(100 * factor)))
 
 
 def daemons(ground: Ground) -> dict[int, int]:

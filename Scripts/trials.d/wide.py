@@ -13,6 +13,7 @@ from typing import Any
 import bystanders
 import usage
 from alarms import Alarms, elections
+from frozen_leader import BASELINE_NODES, freeze
 from ground import Ground, Late, Refused, now, stamp, wait_for
 from light_traffic import Request, requests_to
 from report import Report
@@ -38,7 +39,7 @@ def last_start(tasks: list[Any]) -> float:
 def joins(report: Report, ground: Ground, options: argparse.Namespace) -> None:
     token = ground.ask(lambda api: api.get("/swarm"), 30)["JoinTokens"]["Worker"]
     request = {"ListenAddr": "0.0.0.0:2377", "RemoteAddrs": [f"{ground.addresses[1]}:2377"], "JoinToken": token}
-    ready = set(ground.managers)
+    ready = set(ground.listed())
 
     def join(node: int) -> str:
         try:
@@ -53,7 +54,9 @@ def joins(report: Report, ground: Ground, options: argparse.Namespace) -> None:
         ready.update(node for node in ground.nodes if f"node{node}" in names)
         return len(ready)
 
-    joining, began = workers(ground), now()
+    joining, began = [node for node in workers(ground) if node not in ready], now()
+    if not joining:
+        return
     with ThreadPoolExecutor(len(joining)) as pool:
         failed = {node: error for node, error in zip(joining, pool.map(join, joining), strict=True) if error}
     report.value("joins: failed", len(failed), unit="joins")
@@ -168,28 +171,30 @@ PHASES = {
     "crowd": bystanders.crowd,
     "loss": loss,
 }
+# The phase freeze needs a measurement from before most nodes have joined, so `wide` runs it.
+NAMES = ["joins", "idle", "freeze", "service", "update", "bystander", "crowd", "loss"]
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--phases", help=f"wide: some of {','.join(PHASES)}; idle lasts 30 s (--seconds)")
+    parser.add_argument("--phases", help=f"wide: some of {','.join(NAMES)}; idle lasts 30 s (--seconds)")
     parser.add_argument("--parallelism", type=int, help="wide: tasks that the phase update replaces at once")
     parser.add_argument("--tasks", type=int, help="wide: adds the phase crowd, with a service of this many tasks")
 
 
 def prepare(parser: argparse.ArgumentParser, options: argparse.Namespace) -> None:
     """Checks the options before the cluster starts, and adds the phases that the chosen ones need."""
-    chosen = set(options.phases.split(",")) if options.phases else PHASES.keys() - {"crowd"}
-    if not chosen <= PHASES.keys():
-        parser.error(f"--phases wants some of {','.join(PHASES)}")
+    chosen = set(options.phases.split(",")) if options.phases else set(NAMES) - {"crowd", "freeze"}
+    if not chosen <= set(NAMES):
+        parser.error(f"--phases wants some of {','.join(NAMES)}")
     if options.nodes is not None and not 5 <= options.nodes <= 100:
         parser.error("wide wants --nodes from 5 to 100")
     if options.tasks is not None:
         chosen.add("crowd")
     if "crowd" in chosen and (options.tasks or 0) <= bystanders.REPLACED:
         parser.error(f"the phase crowd wants --tasks above {bystanders.REPLACED}")
-    if chosen - {"joins", "idle"}:
+    if chosen - {"joins", "idle", "freeze"}:
         chosen.add("service")
-    options.phases = [name for name in PHASES if name in chosen | {"joins"}]
+    options.phases = [name for name in NAMES if name in chosen | {"joins"}]
     # Neither engine asks a registry about the local image.
     os.environ["DOCKER_SERVICE_PREFER_OFFLINE_IMAGE"] = "1"
 
@@ -200,18 +205,41 @@ def neighbour_overflows() -> int:
     return sum(int(row.split()[-1], 16) for row in path.read_text().splitlines()[1:]) if path.exists() else 0
 
 
+def grow(report: Report, ground: Ground, size: int) -> None:
+    """Starts more nodes, and gives the managers together at least a third of the CPU while all nodes are busy."""
+    if size <= ground.size:
+        return
+    added, ground.size = range(ground.size + 1, size + 1), size
+    ground.word("add", *added, timeout=15 * size)
+    weight = len(workers(ground)) / 2 / len(ground.managers)
+    if weight > 1:
+        for node in ground.managers:
+            usage.set_cpu_weight(ground, node, weight)
+        report.note(
+            "managers may get a third of the CPU, as if on their own machines: "
+            f"each one's cgroup has {weight:.1f} times a worker's weight"
+        )
+
+
 def wide(report: Report, ground: Ground, options: argparse.Namespace) -> None:
     """`ground` has only its managers yet."""
     if not has_mesh(ground):
         report.note("skipped, because Docker needs IPVS for them: virtual IPs, published ports and all requests")
     overflows = neighbour_overflows()
     make_networks(ground)
-    ground.size = options.nodes
-    ground.word("add", *workers(ground), timeout=15 * ground.size)
     alarms = Alarms(ground)
+    if "freeze" in options.phases:
+        grow(report, ground, BASELINE_NODES)
+        joins(report, ground, options)
+        baseline = freeze(report, ground, alarms)
+    grow(report, ground, options.nodes)
     for name in options.phases:
         print(f"== wide: {name}, {len(ground.alive)} nodes", flush=True)
         try:
+            if name == "freeze":
+                ratio = freeze(report, ground, alarms) / baseline
+                report.value(f"freeze: {len(ground.alive)} nodes against {BASELINE_NODES}", ratio, 2, "times")
+                continue
             PHASES[name](report, ground, options)
         except FAILURES as error:
             report.fault(f"{name} did not end: {error}")
