@@ -133,7 +133,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Allocation", .pure, ["Store"]),
         Module("Scheduling", .pure, ["Store"], [heap]),
         Module("Orchestration", .pure, ["Jobs", "Admission", "Scheduling"]),
-        Module("Dispatching", .pure, ["Store"]),
+        Module("Dispatching", .pure, ["Store"], [hashTrees]),
         Module(
             "SwarmNode", .pure,
             [

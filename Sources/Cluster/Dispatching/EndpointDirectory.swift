@@ -1,10 +1,11 @@
+import HashTreeCollections
 package import Store
 import SwarmCore
 package import SwarmModel
 
 /// What nodes are told of services, derived once for all nodes and kept until it changes.
 ///
-/// Laws: everything in here equals what the store says, as long as each change of the store is followed by `forget`;
+/// Laws: everything in here equals what the store says, as long as each change of the store is passed to `follow`;
 /// no node is told what a service has on networks that the node is not on.
 struct EndpointDirectory: Sendable {
     /// What a node is told of one service.
@@ -22,6 +23,10 @@ struct EndpointDirectory: Sendable {
         var whole: View
         /// All that the service has anything on.
         var networks: [ObjectID]
+        /// The networks whose nodes receive it.
+        var listedOn: [ObjectID]
+        /// Whether its endpoints depend on nothing of the service but its ports.
+        var isPlain: Bool = false
         /// For other nodes, by those of the networks that they are on.
         var parts: [[ObjectID]: View] = [:]
         /// The parts before the last change, so that their unchanged tasks are not hashed again.
@@ -29,32 +34,66 @@ struct EndpointDirectory: Sendable {
         /// The endpoints that `formerParts` were made from.
         var formerEndpoints = KeyedList<TaskEndpoint>()
     }
-    private var entries: [ObjectID: Entry] = [:]
+    private var entries: TreeDictionary<ObjectID, Entry> = [:]
     /// By network: the services that have a name or an address there.
     private var members: [ObjectID: [ObjectID]] = [:]
+    /// How many tasks and services were read.
+    private var steps: Int = 0
 
-    /// Services, networks or anything else may have changed.
-    mutating func forgetAll() { self = EndpointDirectory() }
+    mutating func takeSteps() -> Int { exchange(&steps, with: 0) }
 
-    /// Only tasks of the service, or nodes that they run on, have changed.
-    mutating func forget(_ service: ObjectID) { entries[service] = nil }
+    /// Returns the services that some node may now see differently, by identifier.
+    mutating func follow(_ storeChanges: StoreChanges, in store: ObjectStore) -> [ObjectID] {
+        guard !storeChanges.isEverything else {
+            self = EndpointDirectory()
+            return []
+        }
+        var changes: StoreChanges = storeChanges
+        for node in changes.nodes { store.forEachTask(onNode: node) { changes.add($0) } }
+        var reshaped: Set<ObjectID> = changes.services
+        for case .network(let id) in changes.objects {
+            members[id] = nil
+            reshaped.formUnion(store.services(onNetwork: id).map(\.id))
+        }
+        return reshaped.union(changes.tasksByService.keys).sorted().filter { id in
+            let old: Entry? = entries[id]
+            if let stored = store.services[id] {
+                if reshaped.contains(id) { reshape(stored, in: store) }
+                if let tasks = changes.tasksByService[id] { update(stored, tasks: tasks.sorted(), in: store) }
+            } else {
+                // A removed service has the labels and the networks of the tasks that it has left.
+                entries[id] = derive(id, after: old, in: store)
+            }
+            let new: Entry? = entry(id, in: store)
+            let (before, after): ([ObjectID], [ObjectID]) = (old?.listedOn ?? [], new?.listedOn ?? [])
+            guard before != after else { return !after.isEmpty && old?.whole.fingerprint != new?.whole.fingerprint }
+            for network in before + after { members[network] = nil }
+            return true
+        }
+    }
 
-    /// These services were created, removed or changed. The entries of all others stay valid.
-    mutating func forget(services: Set<ObjectID>) {
-        members = [:]
-        for service in services { entries[service] = nil }
+    /// The service itself, or one of its networks, has changed. Its tasks are read again only if they depend on that.
+    private mutating func reshape(_ stored: Service, in store: ObjectStore) {
+        guard let entry = entries[stored.id] else { return }
+        let former: ServiceEndpoints = entry.whole.service
+        guard entry.isPlain, stored.hasPlainEndpoints, former.ports == stored.endpoint.ports ?? [] else {
+            entries[stored.id] = derive(stored.id, after: entry, in: store)
+            return
+        }
+        steps += 1
+        var service = ServiceEndpoints(withoutEndpointsOf: stored)
+        service.endpoints = former.endpoints
+        let listedOn: [ObjectID] = stored.listedNetworks(in: store)
+        guard service != former || listedOn != entry.listedOn else { return }
+        entries[stored.id] = Entry(
+            whole: View(service, after: entry.whole), networks: service.allNetworks, listedOn: listedOn, isPlain: true,
+            formerParts: entry.parts, formerEndpoints: former.endpoints)
     }
 
     /// Only these tasks of the service have changed: its other endpoints are kept.
-    mutating func update(_ id: ObjectID, tasks: [ObjectID], in store: ObjectStore) {
-        guard let entry = entries[id] else { return }
-        guard let stored = store.services[id] else {
-            // A removed service has the labels of the tasks that it has left.
-            entries[id] = ServiceEndpoints(removedService: id, in: store).map {
-                Entry(whole: View($0, after: entry.whole), networks: $0.allNetworks)
-            }
-            return
-        }
+    private mutating func update(_ stored: Service, tasks: [ObjectID], in store: ObjectStore) {
+        guard let entry = entries[stored.id] else { return }
+        steps += tasks.count
         var service = entry.whole.service
         var keepsNetworks = true
         for taskID in tasks {
@@ -71,27 +110,43 @@ struct EndpointDirectory: Sendable {
                 service.endpoints.remove(id: taskID)
             }
         }
+        guard service.endpoints != entry.whole.service.endpoints else { return }
         service.updateCanaryShare(stored.canary)
-        entries[id] = Entry(
+        entries[stored.id] = Entry(
             whole: View(service, after: entry.whole), networks: keepsNetworks ? entry.networks : service.allNetworks,
-            formerParts: entry.parts, formerEndpoints: entry.whole.service.endpoints)
+            listedOn: entry.listedOn, isPlain: entry.isPlain, formerParts: entry.parts,
+            formerEndpoints: entry.whole.service.endpoints)
     }
 
-    mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {
+    private mutating func entry(_ id: ObjectID, in store: ObjectStore) -> Entry? {
         if let known = entries[id] { return known }
-        guard
-            let service = store.services[id].map({ ServiceEndpoints($0, in: store) })
-                ?? store.tasks[id].flatMap({ ServiceEndpoints(attachment: $0, in: store) })
-                ?? ServiceEndpoints(removedService: id, in: store)
-        else { return nil }
-        let entry = Entry(whole: View(service), networks: service.allNetworks)
+        guard let entry = derive(id, after: nil, in: store) else { return nil }
         entries[id] = entry
         return entry
     }
 
+    private mutating func derive(_ id: ObjectID, after former: Entry?, in store: ObjectStore) -> Entry? {
+        let (stored, attachment): (Service?, SwarmTask?) = (store.services[id], store.tasks[id])
+        guard
+            let service = stored.map({ ServiceEndpoints($0, in: store) })
+                ?? attachment.flatMap({ ServiceEndpoints(attachment: $0, in: store) })
+                ?? ServiceEndpoints(removedService: id, in: store)
+        else { return nil }
+        steps += 1 + service.endpoints.count
+        var listedOn: Set<ObjectID> = Set(stored?.listedNetworks(in: store) ?? [])
+        if stored == nil {
+            func add(_ task: SwarmTask) { listedOn.formUnion((task.networksAttachments ?? []).map(\.network.id)) }
+            if let attachment { add(attachment) } else { store.forEachTask(ofService: id, add) }
+        }
+        return Entry(
+            whole: View(service, after: former?.whole), networks: service.allNetworks, listedOn: listedOn.sorted(),
+            isPlain: stored?.hasPlainEndpoints == true)
+    }
+
+    /// Nil if the node does not receive the service.
     /// - Parameter isOwn: whether the node that is told is on a network.
     mutating func view(_ id: ObjectID, in store: ObjectStore, on isOwn: (ObjectID) -> Bool) -> View? {
-        guard let entry = entry(id, in: store) else { return nil }
+        guard let entry = entry(id, in: store), entry.listedOn.contains(where: isOwn) else { return nil }
         if entry.networks.allSatisfy(isOwn) { return entry.whole }
         let shared = entry.networks.filter(isOwn)
         if let known = entry.parts[shared] { return known }
@@ -111,7 +166,7 @@ struct EndpointDirectory: Sendable {
         return ids.compactMap { view($0, in: store, on: own.contains)?.service }
     }
 
-    private mutating func services(on network: ObjectID, in store: ObjectStore) -> [ObjectID] {
+    mutating func services(on network: ObjectID, in store: ObjectStore) -> [ObjectID] {
         if let known = members[network] { return known }
         let isIngress = store.networks[network]?.spec.ingress == true
         var found = store.services(onNetwork: network).filter { $0.isListed(on: network, isIngress: isIngress) }
@@ -134,6 +189,14 @@ struct EndpointDirectory: Sendable {
 }
 
 extension Service {
+    fileprivate var hasPlainEndpoints: Bool { canary == nil && spec.options.externalAddresses.isEmpty }
+
+    fileprivate func listedNetworks(in store: ObjectStore) -> [ObjectID] {
+        var named: [ObjectID] = spec.attachments.compactMap(\.target)
+        named += (endpoint.virtualIPs ?? []).compactMap(\.networkID)
+        return Set(named).filter { isListed(on: $0, isIngress: store.networks[$0]?.spec.ingress == true) }.sorted()
+    }
+
     /// Whether the nodes on a network receive the service. It may still hold an address on a network that it has left.
     func isListed(on network: ObjectID, isIngress: Bool) -> Bool {
         let isAttached = spec.attachments.contains { $0.target == network }
@@ -171,7 +234,7 @@ extension ServiceEndpoints {
         }
     }
 
-    package init(_ service: Service, in store: ObjectStore) {
+    fileprivate init(withoutEndpointsOf service: Service) {
         let mode = service.spec.endpointSpec?.mode ?? "vip"
         self.init(id: service.id, name: service.spec.name, isRoundRobin: mode == "dnsrr")
         for address in service.endpoint.virtualIPs ?? [] {
@@ -190,6 +253,10 @@ extension ServiceEndpoints {
         slotHostnames = TaskTemplate.slotHostnames(of: service)
         checksCallers = service.imposedRules?.checksCallers
         (faultExpiry, stack) = (service.faultExpiry, service.spec.labels?[StackLabel.namespace])
+    }
+
+    package init(_ service: Service, in store: ObjectStore) {
+        self.init(withoutEndpointsOf: service)
         for task in store.tasks(ofService: service.id) {
             let node = task.nodeID.flatMap { store.nodes[$0] }
             endpoints[id: task.id] = TaskEndpoint(seenFromAfar: task, on: node)?.marked(task, of: service)

@@ -1,22 +1,24 @@
+import HashTreeCollections
 import SwarmCore
 import SwarmModel
 
 /// What the leader knows of one node's stream.
 struct LeaderSession: Sendable {
+    typealias Fingerprints = TreeDictionary<AssignmentKey, UInt64>
+
     var id: SessionID
     /// The question that opened it, and when its answer has arrived or is lost.
     var attempt: UInt64
     var answeredBy: Instant
     var version: UInt64
-    var sent: [AssignmentKey: UInt64]
+    var sent: Fingerprints = [:]
+    var dependencies: TaskDependencies = TaskDependencies()
     /// Whether only a part of the assignment was sent; the next follows when this one has arrived.
     var hasMore: Bool = false
     /// When all that was sent since has arrived or is lost.
     var arrivesBy: Instant
     var managers: [ObjectID]
     var removed: [ObjectID: Timestamp]
-    /// The last report heard; an earlier one that was overtaken on its way says nothing new.
-    var reportNumber: UInt64 = 0
     /// Whether the node reads ``EndpointChanges``, and acknowledges updates before its next heartbeat is due.
     var isIncremental: Bool = false
     /// The highest version that the node has said it holds.

@@ -87,6 +87,9 @@ package struct RouteTracker: Sendable {
     private var nextBarrier: Int = 0
     private var nodes: [ObjectID: Progress] = [:]
     private var answered: Set<ObjectID> = []
+    /// Nodes that cannot be asked yet, because the dispatcher is behind their barriers.
+    private var deferred: Set<ObjectID> = []
+    private var presence: NetworkPresence = NetworkPresence()
     private var finished: [ObjectID: Goal] = [:]
     private var hasScanned: Bool = false
     /// When to call ``advance(_:_:at:peer:)`` although nothing has happened.
@@ -102,6 +105,8 @@ package struct RouteTracker: Sendable {
     /// Must be called with every committed transaction.
     package mutating func note(_ commit: Commit) {
         for change in commit.changes {
+            if hasScanned, case .task(let old)? = change.before { presence.add(-1, of: old) }
+            if hasScanned, case .task(let new)? = change.after { presence.add(1, of: new) }
             switch (change.before, change.after) {
             case (_, .task(let task)): track(task.id, Goal(task))
             case (.task(let task), nil): track(task.id, nil)
@@ -110,6 +115,9 @@ package struct RouteTracker: Sendable {
             }
         }
     }
+
+    /// Must follow each of the dispatcher's rounds.
+    package mutating func roundFinished() { answered.formUnion(exchange(&deferred, with: [])) }
 
     /// A node has applied its stream up to `position`.
     package mutating func confirm(_ position: StreamPosition, by node: ObjectID) {
@@ -120,11 +128,16 @@ package struct RouteTracker: Sendable {
         answered.insert(node)
     }
 
-    /// Asks the nodes that are missing, and ends the waits that are over. The dispatcher must have seen `store`.
+    /// Asks the nodes that are missing, and ends the waits that are over.
     package mutating func advance(
         _ store: ObjectStore, _ dispatcher: Dispatcher, at now: Instant, peer: (ObjectID) -> Peer
     ) -> Outcome {
-        if !hasScanned { store.tasks.forEach { track($0.id, Goal($0)) } }
+        if !hasScanned {
+            store.tasks.forEach { task in
+                track(task.id, Goal(task))
+                presence.add(1, of: task)
+            }
+        }
         hasScanned = true
         var outcome: Outcome = Outcome()
         var due: Set<ObjectID> = answered.union(addBarriers(store, at: now))
@@ -136,9 +149,8 @@ package struct RouteTracker: Sendable {
         }
         for id in due.sorted() {
             let kind: Peer = store.nodes.contains(id) ? peer(id) : .gone
-            guard let position = update(id, kind, dispatcher.position(of: id), index: store.index, at: now) else {
-                continue
-            }
+            guard let position = update(id, kind, dispatcher.position(of: id), index: dispatcher.index, at: now)
+            else { continue }
             outcome.messages.append(Dispatcher.Outgoing(node: id, message: .confirmRoutes(position)))
         }
         if isCheckDue {
@@ -193,7 +205,7 @@ package struct RouteTracker: Sendable {
         var concerned: Set<ObjectID> = []
         for (networks, tasks) in groups {
             nextBarrier += 1
-            let missing: Set<ObjectID> = Self.nodes(routingOn: networks, in: store)
+            let missing: Set<ObjectID> = routers(on: networks, in: store)
             barriers[nextBarrier] = Barrier(tasks: tasks, index: store.index, createdAt: now, missing: missing)
             for id in tasks { tracked[id]?.barrier = nextBarrier }
             for id in missing { nodes[id, default: Progress()].barriers.append(nextBarrier) }
@@ -204,18 +216,9 @@ package struct RouteTracker: Sendable {
     }
 
     /// Every node serves published ports. Only a node's own containers use its balancers on other networks.
-    private static func nodes(routingOn networks: [ObjectID], in store: ObjectStore) -> Set<ObjectID> {
+    private func routers(on networks: [ObjectID], in store: ObjectStore) -> Set<ObjectID> {
         if networks.contains(where: { store.networks[$0]?.spec.ingress == true }) { return Set(store.nodes.ids) }
-        var found: Set<ObjectID> = []
-        for network in networks {
-            store.forEachTask(onNetwork: network) { task in
-                guard task.status.state >= .assigned, !task.status.state.isTerminal, let node = task.nodeID else {
-                    return
-                }
-                found.insert(node)
-            }
-        }
-        return found
+        return presence.nodes(on: networks)
     }
 
     /// Releases the barriers that no longer wait for the node. Returns the position to ask it for, if any.
@@ -234,7 +237,12 @@ package struct RouteTracker: Sendable {
             if let barrier = barriers[number], barrier.missing.isEmpty, barrier.endsAt <= now { finish(number) }
         }
         progress.barriers.removeFirst(released.count)
-        guard !progress.barriers.isEmpty, let position else { return nil }
+        guard let oldest = progress.barriers.first else { return nil }
+        guard barriers[oldest].map({ $0.index <= index }) ?? true else {
+            deferred.insert(id)
+            return nil
+        }
+        guard let position else { return nil }
         if let request = progress.request, request.position.session == position.session {
             guard now - request.sentAt >= Self.retryInterval else { return nil }
             // The same position again: a busy node might never catch up with a moving one.

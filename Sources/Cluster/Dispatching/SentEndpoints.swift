@@ -1,3 +1,4 @@
+import HashTreeCollections
 import SwarmCore
 import SwarmModel
 
@@ -14,28 +15,28 @@ struct SentEndpoints: Sendable {
     }
 
     /// By node and service.
-    private var held: [ObjectID: [ObjectID: Version]] = [:]
+    private var held: TreeDictionary<ObjectID, TreeDictionary<ObjectID, Version>> = [:]
     /// By fingerprint, and by pair of fingerprints: what was found for one node serves the others.
     private var versions: [UInt64: Version] = [:]
     private var differences: [[UInt64]: EndpointChanges] = [:]
     /// False while a manager is too old to relay changes.
-    private var isRelayable: Bool = true
+    var isRelayable: Bool = true
 
-    mutating func storeChanged(isRelayable: Bool) {
-        (versions, differences, self.isRelayable) = ([:], [:], isRelayable)
-    }
+    mutating func storeChanged() { (versions, differences) = ([:], [:]) }
 
     mutating func forget(_ node: ObjectID) { held[node] = nil }
 
     /// The node holds exactly these services now.
-    mutating func reset(_ node: ObjectID, to services: KeyedList<ServiceEndpoints>, _ sent: [AssignmentKey: UInt64]) {
-        var own: [ObjectID: Version] = [:]
+    mutating func reset(
+        _ node: ObjectID, to services: KeyedList<ServiceEndpoints>, _ sent: LeaderSession.Fingerprints
+    ) {
+        var own: TreeDictionary<ObjectID, Version> = [:]
         for service in services { own[service.id] = version(of: service, sent) }
         held[node] = own
     }
 
     /// Must see every update of a node after ``reset(_:to:_:)``. Other nodes get whole lists.
-    mutating func shorten(_ delta: AssignmentDelta, for node: ObjectID, _ sent: [AssignmentKey: UInt64])
+    mutating func shorten(_ delta: AssignmentDelta, for node: ObjectID, _ sent: LeaderSession.Fingerprints)
         -> AssignmentDelta
     {
         guard var own = held.removeValue(forKey: node) else { return delta }
@@ -57,7 +58,7 @@ struct SentEndpoints: Sendable {
     }
 
     /// Nil for a service that is no longer than a change of it.
-    private mutating func version(of service: ServiceEndpoints, _ sent: [AssignmentKey: UInt64]) -> Version? {
+    private mutating func version(of service: ServiceEndpoints, _ sent: LeaderSession.Fingerprints) -> Version? {
         guard service.endpoints.count > 1, let fingerprint = sent[.endpoints(service.id)] else { return nil }
         if versions[fingerprint] == nil { versions[fingerprint] = Version(service, fingerprint) }
         return versions[fingerprint]

@@ -46,7 +46,10 @@ package struct TaskList: Sendable {
         if isPresent { rows[low] = Row(task) } else { rows.insert(Row(task), at: low) }
     }
 
-    mutating func remove(id: ObjectID) { rows.removeAll { $0.task.id == id } }
+    mutating func remove(id: ObjectID) {
+        let low: Int = rows.indices.partitionPoint { rows[$0].task.id >= id }
+        if low < rows.count, rows[low].task.id == id { rows.remove(at: low) }
+    }
 }
 
 extension TaskList: RandomAccessCollection, MutableCollection, RangeReplaceableCollection {

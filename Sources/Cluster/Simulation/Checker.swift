@@ -41,6 +41,16 @@ struct Checker {
     var writers = WriterCheck()
     var losses = DataLossCheck()
 
+    /// Records what a round's updates must leave their nodes with: the assignments derived afresh from its store.
+    mutating func expect(_ messages: [Dispatcher.Outgoing], from store: ObjectStore) {
+        var updates: [ObjectID: AssignmentUpdate] = [:]
+        for outgoing in messages { if case .update(let update) = outgoing.message { updates[outgoing.node] = update } }
+        // What comes in parts is held when the last one is there.
+        for (id, update) in updates where !update.hasMore {
+            sent[StreamKey(session: update.session, version: update.version)] = Assignment(of: store, node: id)
+        }
+    }
+
     // MARK: Tasks on their nodes
 
     func checkStop(of task: ObjectID, _ container: String, on node: SimulatedNode, _ now: Int64)
@@ -259,30 +269,13 @@ extension World {
             throw Violation(text: "\(machine.nodeID) goes on from writes that nobody agreed on")
         }
         checker.routes.observe(machine, of: node, all: nodes, checker.truth, at: now)
-        try observeStreams(machine, events, effects)
+        try observeStreams(machine, events)
         try checkLevels(node, machine, effects)
         if !machine.deadNodes.isEmpty { try checkEndpoints(machine, node, effects) }
     }
 
     /// An agent holds at each version of its stream what the leader meant.
-    private mutating func observeStreams(
-        _ machine: NodeMachine, _ events: [NodeEvent], _ effects: [NodeEffect]
-    ) throws(Violation) {
-        var updates: [ObjectID: AssignmentUpdate] = [:]
-        for case .send(let message, let route) in effects {
-            switch message {
-            // What a manager passes on was meant by its leader.
-            case .toAgent(.update(let update)) where update.session.leader.nodeID == machine.nodeID:
-                updates[route.nodeID] = update
-            case .relayToAgent(.update(let update), let node): updates[node] = update
-            default: break
-            }
-        }
-        // What comes in parts is held when the last one is there.
-        for (id, update) in updates where !update.hasMore {
-            let key = Checker.StreamKey(session: update.session, version: update.version)
-            checker.sent[key] = Assignment(of: machine.store, node: id)
-        }
+    private func observeStreams(_ machine: NodeMachine, _ events: [NodeEvent]) throws(Violation) {
         let isUpdated = events.contains { if case .peer(.toAgent, _) = $0 { true } else { false } }
         guard isUpdated, let session = machine.session.session else { return }
         let key = Checker.StreamKey(session: session, version: machine.session.version)

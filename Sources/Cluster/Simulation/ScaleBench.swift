@@ -176,6 +176,10 @@ package struct ScaleBench {
                 costs.planner += clock() - start
                 costs.plans += 1
                 queue.append(.planned(plan))
+            case .dispatch(let round):
+                let start = clock()
+                queue.append(.dispatched(round.run()))
+                costs.leader += clock() - start
             case .saveSnapshot(_, let index, _, _): queue.append(.snapshotSaved(index: index))
             case .respond(_, .failure(let error)): failure = error
             case .send(.toAgent(let message), let route):

@@ -19,6 +19,7 @@ extension World {
         case .bootstrap: "begins the cluster"
         case .read(let ticket): "is read \(ticket)"
         case .planned(let plan): "has a plan of \(plan.actions.count)"
+        case .dispatched(let result): "has derived \(result.messages.count) updates"
         case .snapshotSaved(let index, _): "has saved \(index)"
         case .agent(let event): "agent: \(describe(event))"
         case .drain(let task, let event): "drain of \(task.prefix(5)): \(event)"

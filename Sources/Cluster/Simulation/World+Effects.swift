@@ -22,6 +22,12 @@ extension World {
             spoil(&result)
             try showWorkloads(result, from: store, at: time)
             schedule(.event(node: node, boot: boot, .planned(result)), after: milliseconds(planMilliseconds))
+        case .dispatch(let round):
+            let result = round.run()
+            checker.expect(result.messages, from: round.store)
+            // Rounds are slow whenever plans are.
+            let delay = milliseconds(0...planMilliseconds.upperBound / 20)
+            schedule(.event(node: node, boot: boot, .dispatched(result)), after: delay)
         case .saveSnapshot(let store, let index, let term, let configuration):
             let image = codec.encode(store)
             nodes[node].save(image: image, index: index, term: term, configuration)

@@ -1,6 +1,7 @@
 import Allocation
 import Consensus
 import DequeModule
+import Dispatching
 import Membership
 import Ports
 import Store
@@ -143,6 +144,7 @@ package struct WriteBench {
                 plans += 1
                 let plan = Planner.plan(store, at: time, facts: facts, maximumActions: limit, seed: seed)
                 queue.append((node, .planned(plan)))
+            case .dispatch(let round): queue.append((node, .dispatched(round.run())))
             case .saveSnapshot(_, let index, _, _): queue.append((node, .snapshotSaved(index: index)))
             case .respond(let ticket, let result): answered[ticket] = result
             case .send(let message, let route):

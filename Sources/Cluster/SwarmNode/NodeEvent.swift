@@ -29,6 +29,7 @@ package indirect enum NodeEvent: Sendable {
     /// Asks for a moment at which this node's store is linearizable; answered by `.readable`.
     case read(ticket: UInt64)
     case planned(Plan)
+    case dispatched(DispatchRound.Result)
     /// Without its image a snapshot cannot be given to other managers. Not sent when storage did not save it, since it
     /// has a newer one or the log was erased.
     case snapshotSaved(index: LogIndex, image: [UInt8] = [])
@@ -51,6 +52,8 @@ package indirect enum NodeEffect: Sendable {
     case persist(LogBatch)
     /// Run the planner on this snapshot, answer with `.planned`.
     case plan(ObjectStore, AllocationFacts, maximumActions: Int, seed: UInt64)
+    /// Run this on another thread, answer with `.dispatched`.
+    case dispatch(DispatchRound)
     /// To be stored with the configuration, which a restarted member needs.
     case saveSnapshot(ObjectStore, index: LogIndex, term: Term, ClusterConfiguration)
     case respond(ticket: UInt64, Result<ControlResponse, SwarmError>)

@@ -98,9 +98,7 @@ extension NodeMachine {
         var fresh = ManagerMachine(claim: claim, known, setup: setup, at: now)
         fresh.dispatcher.mutations = dispatchMutations
         manager = fresh
-        var effects = follow(.leaderKnown(claim), at: now, time)
-        effects += dispatch(AffectedNodes(all: true), at: now)
-        return effects
+        return follow(.leaderKnown(claim), at: now, time)
     }
 
     private mutating func rejected(_ ticket: UInt64, _ reason: RaftRejection, at now: Instant) -> [NodeEffect]
@@ -160,7 +158,6 @@ extension NodeMachine {
     private mutating func apply(_ entries: [AppliedEntry], at now: Instant, _ time: Timestamp) -> [NodeEffect]
     {
         var effects: [NodeEffect] = []
-        var affected = AffectedNodes()
         for applied in entries {
             switch applied.meaning {
             case .read:
@@ -175,7 +172,7 @@ extension NodeMachine {
                     try store.checkReadable(at: setup.featureLevel)
                 } catch { return effects + [.fatal(error)] }
                 (lastSnapshot, savingSnapshot, savedAuthority) = (snapshot.index, nil, authority)
-                affected.all = true
+                manager?.dispatcher.noteNewStore()
             case .entry:
                 switch applied.entry.kind {
                 case .noop: break
@@ -189,19 +186,18 @@ extension NodeMachine {
                     manager?.mustCheckVoters = true
                 case .command:
                     do throws(SwarmError) {
-                        effects += try apply(applied, &affected, at: now)
+                        effects += try apply(applied, at: now)
                     } catch { return effects + [.fatal(error)] }
                 }
             }
         }
         effects += takeOffice(at: now, time)
-        guard !affected.isEmpty else { return effects }
-        return effects + dispatch(affected, at: now)
+        guard manager != nil else { return effects }
+        let managers = managerIDs
+        return effects + post(manager?.dispatcher.follow(store, managers: managers, at: now) ?? [])
     }
 
-    private mutating func apply(
-        _ applied: AppliedEntry, _ affected: inout AffectedNodes, at now: Instant
-    ) throws(SwarmError) -> [NodeEffect] {
+    private mutating func apply(_ applied: AppliedEntry, at now: Instant) throws(SwarmError) -> [NodeEffect] {
         let write = manager?.pipeline.takeFirst(ticket: applied.ticket)
         let transaction =
             if let write { write.transaction } else { try codec.decodeTransaction(applied.entry.payload) }
@@ -222,7 +218,7 @@ extension NodeMachine {
         }
         // With the cluster's settings the patience with its nodes may change.
         if commit.changes.contains(where: { $0.after?.kind == .cluster }) { manager?.nodesToCheck = .all }
-        affected.add(commit, store)
+        manager?.dispatcher.note(commit)
         manager?.routes.note(commit)
         var effects: [NodeEffect] = []
         if let write {
@@ -242,16 +238,6 @@ extension NodeMachine {
         // What was in the log at the start is not news.
         effects.append(applied.entry.index > recoveredIndex ? .committed(commit) : .replayed(commit))
         return effects
-    }
-
-    /// Sends agents what has changed for them.
-    private mutating func dispatch(_ affected: AffectedNodes, at now: Instant) -> [NodeEffect] {
-        let managers = managerIDs
-        if !affected.reshaped.isEmpty { manager?.dispatcher.servicesChanged(affected.reshaped) }
-        let messages = manager?.dispatcher.storeChanged(
-            store, managers: managers, nodes: affected.all ? nil : affected.nodes,
-            services: affected.services, tasks: affected.all ? nil : affected.tasks, at: now)
-        return messages.map { post($0) } ?? []
     }
 
     /// Who certainly takes part: a change that is not agreed yet may still come to nothing.
@@ -282,101 +268,5 @@ extension NodeMachine {
         isForced = false
         effects.append(.eraseLog(epoch: epoch))
         return effects + interpret(raft.receive(.recovered(RecoveredState()), at: now), at: now, time)
-    }
-}
-
-/// What a commit may have changed of nodes' assignments.
-private struct AffectedNodes {
-    var all: Bool
-    var nodes: Set<ObjectID> = []
-    /// Services whose endpoints are others now.
-    var services: Set<ObjectID> = []
-    /// Services that were created, removed or changed.
-    var reshaped: Set<ObjectID> = []
-    /// Nil once an object other than a task has changed.
-    var tasks: TaskChanges? = TaskChanges()
-    private var hasChanges = false
-
-    init(all: Bool = false) { self.all = all }
-
-    var isEmpty: Bool { !all && !hasChanges }
-
-    mutating func add(_ commit: Commit, _ store: ObjectStore) {
-        hasChanges = hasChanges || !commit.changes.isEmpty
-        addRemovedServices(commit, store)
-        for change in commit.changes {
-            for object in [change.before, change.after] {
-                if case .task(let task)? = object { tasks?.insert(task) } else if object != nil { tasks = nil }
-            }
-            switch (change.before, change.after) {
-            case (.task(let before), .task(let after)): add(before, after, store)
-            case (.task(let task), nil), (nil, .task(let task)): add(task, nil, store)
-            case (.node(let before), .node(let after)): add(before, after, store)
-            case (.service(let service), nil), (nil, .service(let service)): add([service], store)
-            case (.service(let before), .service(let after)): add([before, after], store)
-            case (nil, .node(let node)): nodes.insert(node.id)
-            // Tasks that use it come later.
-            case (nil, .secret), (nil, .config): break
-            case (.resource, _), (_, .resource): break
-            default: all = true
-            }
-        }
-    }
-
-    /// A removed service stays in the assignments of a network's nodes for as long as it has a task there.
-    private mutating func addRemovedServices(_ commit: Commit, _ store: ObjectStore) {
-        func networks(of task: SwarmTask) -> [ObjectID] { (task.networksAttachments ?? []).map(\.network.id) }
-        var removed: Set<ObjectID> = []
-        var vacated: [ObjectID: Set<ObjectID>] = [:]
-        for change in commit.changes {
-            if case .service(let service)? = change.before, change.after == nil { removed.insert(service.id) }
-            guard case .task(let task)? = change.before, let service = task.serviceID,
-                !store.services.contains(service)
-            else { continue }
-            vacated[service, default: []].formUnion(networks(of: task))
-        }
-        for service in removed.union(vacated.keys) {
-            var held: Set<ObjectID> = []
-            store.forEachTask(ofService: service) { held.formUnion(networks(of: $0)) }
-            let changed = (vacated[service] ?? []).subtracting(held).union(removed.contains(service) ? held : [])
-            guard !changed.isEmpty else { continue }
-            reshaped.insert(service)
-            tasks = nil
-            for network in changed where !all {
-                all = store.networks[network]?.spec.ingress == true
-                store.forEachTask(onNetwork: network) { task in if let node = task.nodeID { nodes.insert(node) } }
-            }
-        }
-    }
-
-    /// Who has a task on one of the service's networks knows it; what it publishes, every node does.
-    private mutating func add(_ versions: [Service], _ store: ObjectStore) {
-        reshaped.formUnion(versions.map(\.id))
-        if versions.contains(where: { $0.endpoint.ports?.isEmpty == false }) { nodes.formUnion(store.nodes.ids) }
-        guard !all else { return }
-        for network in Set(versions.flatMap(\.spec.attachments).compactMap(\.target)) {
-            store.forEachTask(onNetwork: network) { task in if let node = task.nodeID { nodes.insert(node) } }
-        }
-    }
-
-    private mutating func add(_ task: SwarmTask, _ later: SwarmTask?, _ store: ObjectStore) {
-        nodes.formUnion([task.nodeID, later?.nodeID].compactMap(\.self))
-        // A standalone container is to be found by everybody on its network.
-        if task.isAttachment { all = true }
-        guard let service = task.serviceID else { return }
-        let node = store.nodes[task.nodeID ?? ""]
-        let endpoints = [task, later].map { task in task.flatMap { TaskEndpoint(seenFromAfar: $0, on: node) } }
-        if endpoints[0] != endpoints[1] || task.isCanary == true && later?.isCanary == nil { services.insert(service) }
-    }
-
-    private mutating func add(_ before: Node, _ after: Node, _ store: ObjectStore) {
-        let isOtherManager =
-            before.managerStatus != after.managerStatus || before.spec.role != after.spec.role
-        if isOtherManager { all = true }
-        // A node that goes down takes its tasks out of every balancer.
-        let isDown = [before, after].map { $0.status.state == "down" }
-        let isRenamed = before.description.hostname != after.description.hostname
-        guard isDown[0] != isDown[1] || isRenamed || before.status.addr != after.status.addr else { return }
-        services.formUnion(store.tasks(onNode: after.id).compactMap(\.serviceID))
     }
 }

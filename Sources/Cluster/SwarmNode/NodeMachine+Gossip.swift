@@ -130,7 +130,7 @@ extension NodeMachine {
         var effects: [NodeEffect] = []
         if deadNodes.remove(id) != nil {
             effects += tellAgent(at: now, time)
-            effects += post(manager?.dispatcher.catchUp(id, at: now) ?? [])
+            manager?.dispatcher.catchUp(id)
         }
         if let announcement = manager?.dispatcher.announce(to: id) { effects += post([announcement]) }
         return effects

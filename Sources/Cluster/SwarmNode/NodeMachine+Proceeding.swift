@@ -85,6 +85,7 @@ extension NodeMachine {
         }
         guard manager != nil else { return effects }
         effects += changeManagers(at: now, time)
+        if let round = manager?.dispatcher.beginRound(store, at: now) { effects.append(.dispatch(round)) }
         if let revisit = manager?.revisitAt, revisit <= time {
             manager?.revisitAt = nil
             manager?.needsPlan = true

@@ -276,6 +276,7 @@ package struct NodeMachine: Sendable {
             effects += enqueue(.client(ticket: ticket), .bootstrap(actions), at: now)
         case .read(let ticket): effects += read(ticket, at: now, time: time)
         case .planned(let result): accept(result)
+        case .dispatched(let result): effects += dispatched(result, at: now)
         case .snapshotSaved(let index, let image):
             guard index == savingSnapshot else { break }
             (savingSnapshot, lastSnapshot) = (nil, index)

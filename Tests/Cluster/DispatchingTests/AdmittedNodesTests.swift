@@ -25,7 +25,7 @@ import Testing
     /// What w1 is told when a node joins.
     private mutating func admit(_ node: ObjectID) -> [DispatchMessage] {
         apply([.create(.node(Node(id: node)))])
-        return dispatcher.storeChanged(store, managers: ["m1"], nodes: [node, "w1"], at: .zero)
+        return dispatcher.storeChanged(store, managers: ["m1"], at: .zero)
             .filter { $0.node == "w1" }.map(\.message)
     }
 

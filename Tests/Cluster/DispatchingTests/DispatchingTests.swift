@@ -20,8 +20,7 @@ import Testing
     }
 
     private mutating func apply(_ actions: [StoreAction]) {
-        _ = store.apply(
-            Transaction(actions: actions, time: Timestamp(nanoseconds: 0)), at: store.index + 1)
+        dispatcher.note(store.apply(Transaction(actions: actions, time: .zero), at: store.index + 1))
     }
 
     private func task(_ id: String, on node: String) -> SwarmTask {
@@ -32,7 +31,7 @@ import Testing
     }
 
     private mutating func changed() -> [DispatchMessage] {
-        dispatcher.storeChanged(store, managers: ["m1"], at: now).filter { $0.node == "w1" }.map(\.message)
+        dispatcher.storeChanged(store, managers: ["m1"], by: [], at: now).filter { $0.node == "w1" }.map(\.message)
     }
 
     @discardableResult
@@ -363,7 +362,7 @@ import Testing
         #expect(endpoint("other")?.isServing == false)
         for (state, isServing) in [(TaskState.starting, false), (.running, true)] {
             move("other", to: state)
-            let messages = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["w2"], services: ["db"], at: now)
+            let messages = dispatcher.storeChanged(store, managers: ["m1"], by: [], at: now)
             deliver(messages.filter { $0.node == "w1" }.map(\.message))
             #expect(endpoint("other")?.isServing == isServing)
             #expect(agent.assignment == Assignment(of: store, node: "w1"))
@@ -377,13 +376,13 @@ import Testing
     @Test mutating func `a node on which nothing changed is sent only the endpoints that did`() {
         share()
         move("other", to: .running)
-        let messages = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["w2"], services: ["db"], at: now)
+        let messages = dispatcher.storeChanged(store, managers: ["m1"], by: [], at: now)
         guard case .update(let update)? = messages.first(where: { $0.node == "w1" })?.message else {
             return #expect(Bool(false))
         }
         #expect(update.delta.changed.map(\.key) == [.endpoints("db")])
         // What is the same as before is not sent at all.
-        #expect(dispatcher.storeChanged(store, managers: ["m1"], nodes: [], services: ["db", "web"], at: now).isEmpty)
+        #expect(dispatcher.storeChanged(store, managers: ["m1"], by: [], at: now).isEmpty)
     }
 
     @Test mutating func `tasks of a node that is down are reachable but serve nobody`() {
@@ -421,12 +420,6 @@ import Testing
 
     private var database: ServiceEndpoints? { agent.assignment?.services.first { $0.id == "db" } }
 
-    /// What w1 is told when nothing but these has changed.
-    private mutating func changed(nodes: Set<ObjectID>, services: Set<ObjectID> = []) -> [DispatchMessage] {
-        dispatcher.storeChanged(store, managers: ["m1"], nodes: nodes, services: services, at: now)
-            .filter { $0.node == "w1" }.map(\.message)
-    }
-
     @Test mutating func `a node is told nothing of a published service on networks that it is not on`() throws {
         publish()
         let told = try #require(database)
@@ -444,14 +437,14 @@ import Testing
         publish()
         let part = try #require(database)
         apply([.create(.task(member("mine", of: "web", on: "w1", .running)))])
-        deliver(changed(nodes: ["w1"]))
+        deliver(changed())
         let whole = try #require(database)
         #expect(whole.networks == ["app"] && whole.aliases == ["app": ["store"]])
         #expect(whole.virtualIPs.keys.sorted() == ["app", "mesh"])
         #expect(whole.endpoints.first?.addresses.keys.sorted() == ["app", "mesh"])
         #expect(whole.endpoints.first?.containerID == "c1" && whole.endpoints.first?.hostname == "store-1")
         move("mine", to: .failed)
-        deliver(changed(nodes: ["w1"]))
+        deliver(changed())
         #expect(database == part)
     }
 
@@ -460,9 +453,9 @@ import Testing
         var task = try #require(store.tasks["other"])
         task.networksAttachments?[0].addresses = [IPv4Subnet(IPv4Address(10 << 24 | 7), prefixLength: 24)]
         apply([.update(.task(task))])
-        #expect(changed(nodes: ["w2"], services: ["db"]).isEmpty)
+        #expect(changed().isEmpty)
         move("other", to: .starting)
-        deliver(changed(nodes: ["w2"], services: ["db"]))
+        deliver(changed())
         #expect(database?.endpoints.first?.isServing == false)
         #expect(database?.endpoints.first?.addresses.keys.sorted() == ["mesh"])
         #expect(agent.assignment == Assignment(of: store, node: "w1"))
@@ -488,7 +481,7 @@ import Testing
         move("t10000", to: .failed)
         var sent = 0
         let time = threadTime {
-            sent = dispatcher.storeChanged(store, managers: ["m1"], nodes: ["n200"], services: ["s110"], at: now).count
+            sent = dispatcher.storeChanged(store, managers: ["m1"], by: [], at: now).count
         }
         #expect(sent >= 300)
         print("one of 9,000 tasks ends, 300 nodes told: \(time)")

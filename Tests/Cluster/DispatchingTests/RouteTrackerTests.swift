@@ -99,6 +99,32 @@ import Testing
         #expect(isUnrouted("tb"))
     }
 
+    @Test mutating func `nobody is asked before the dispatcher has sent the change`() throws {
+        var task = try #require(store.tasks["ta"])
+        task.desiredState = .shutdown
+        let commit = store.apply(Transaction(actions: [.update(.task(task))], time: .zero), at: store.index + 1)
+        tracker.note(commit)
+        dispatcher.note(commit)
+        _ = dispatcher.follow(store, managers: [], at: now)
+        step()
+        let round = dispatcher.beginRound(store, at: now)
+        pass(.seconds(1))
+        #expect(requests.isEmpty && !isUnrouted("ta"))
+        _ = dispatcher.finishRound(try #require(round).run(), at: now)
+        tracker.roundFinished()
+        step()
+        answer("a", "b")
+        #expect(isUnrouted("ta"))
+    }
+
+    @Test mutating func `a node whose last task on the network has ended is not asked`() throws {
+        var task = try #require(store.tasks["tb"])
+        task.status.state = .failed
+        commit([.update(.task(task))])
+        stop("ta")
+        #expect(requests.map(\.node) == ["a"])
+    }
+
     @Test mutating func `every node confirms a new task behind a published port`() {
         var task = Self.task("new", on: "a", network: "ingress")
         task.awaitsRouting = true

@@ -14,8 +14,9 @@ import Testing
     private var received: [AssignmentDelta] = []
     private var isCurrent: Bool { agent.assignment == Assignment(of: store, node: "w1") }
 
-    private mutating func apply(_ actions: [StoreAction]) {
-        _ = store.apply(Transaction(actions: actions, time: .zero), at: store.index + 1)
+    @discardableResult
+    private mutating func apply(_ actions: [StoreAction]) -> Commit {
+        store.apply(Transaction(actions: actions, time: .zero), at: store.index + 1)
     }
 
     private func task(_ number: Int) -> SwarmTask {
@@ -39,11 +40,8 @@ import Testing
     }
 
     private mutating func replace(_ number: Int) -> [Dispatcher.Outgoing] {
-        apply([.remove(.task, "t\(number)"), .create(.task(task(number + 100)))])
-        var changes = TaskChanges()
-        for changed in [number, number + 100] { changes.insert(task(changed)) }
-        return dispatcher.storeChanged(
-            store, managers: managers, nodes: ["w2"], services: ["web"], tasks: changes, at: .zero)
+        let commit = apply([.remove(.task, "t\(number)"), .create(.task(task(number + 100)))])
+        return dispatcher.storeChanged(store, managers: managers, by: [commit], at: .zero)
     }
 
     private mutating func deliver(_ messages: [Dispatcher.Outgoing]) {

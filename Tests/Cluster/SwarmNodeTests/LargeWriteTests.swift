@@ -42,6 +42,7 @@ private struct CrampedLeader {
             for effect in machine.receive(queue.removeFirst(), at: now, time: time) {
                 switch effect {
                 case .persist(let batch): queue.append(.persisted(sequence: batch.sequence))
+                case .dispatch(let round): queue.append(.dispatched(round.run()))
                 case .plan(let store, let facts, let limit, let seed):
                     plans += 1
                     if isFull { codec.padding = 2_000_000 }

@@ -210,6 +210,7 @@ struct NodeHarness {
         case .plan(let store, let facts, let limit, let seed):
             let plan = Planner.plan(store, at: time, facts: facts, maximumActions: limit, seed: seed)
             queue.append(.planned(plan))
+        case .dispatch(let round): queue.append(.dispatched(round.run()))
         case .saveSnapshot(let store, let index, let term, _):
             (disk.snapshot, disk.snapshotIndex, disk.snapshotTerm) = (
                 codec.encode(store), index, term

@@ -1,5 +1,6 @@
 import Allocation
 import Consensus
+import Dispatching
 import Store
 import SwarmCore
 import SwarmModel
@@ -30,6 +31,7 @@ private struct SlowDisk {
             switch effect {
             case .persist(let batch): written.append(batch)
             case .respond(let ticket, let result): answers[ticket] = result
+            case .dispatch(let round): send(.dispatched(round.run()))
             case .plan: send(.planned(Plan(actions: [])))
             default: break
             }

@@ -87,12 +87,16 @@ import Testing
 
         let claim = LeaderClaim(epoch: restored.epoch, term: restored.term, nodeID: "new")
         var dispatcher = Dispatcher(claim: claim, at: node.now)
+        _ = dispatcher.follow(restored.store, managers: ["new"], at: node.now)
         var reported: [ObjectID: TaskStatus] = [:]
         node.sent = []
         node.send(.peer(.toAgent(.leader(claim)), from: "new"))
         while !node.sent.isEmpty {
             guard case (.toManager(let message), "new") = node.sent.removeFirst() else { continue }
-            let outcome = dispatcher.receive(message, from: "n1", restored.store, managers: ["new"], at: node.now)
+            var outcome = dispatcher.receive(message, from: "n1", restored.store, at: node.now)
+            if let round = dispatcher.beginRound(restored.store, at: node.now) {
+                outcome.messages += dispatcher.finishRound(round.run(), at: node.now)
+            }
             reported.merge(outcome.statuses) { _, newer in newer }
             for reply in outcome.messages { node.send(.peer(.toAgent(reply.message), from: "new")) }
         }

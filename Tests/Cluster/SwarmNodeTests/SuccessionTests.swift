@@ -1,5 +1,6 @@
 import Allocation
 import Consensus
+import Dispatching
 import Store
 import SwarmCore
 import SwarmModel
@@ -89,6 +90,7 @@ private struct Managers {
         switch effect {
         case .persist(let batch): send(.persisted(sequence: batch.sequence), to: node)
         case .plan: send(.planned(Plan(actions: [])), to: node)
+        case .dispatch(let round): send(.dispatched(round.run()), to: node)
         case .respond(let ticket, let result): answers[ticket] = result
         case .send(.raft(let message, _), _) where losesSummons && message.body == .timeoutNow: break
         case .send(let message, let route): send(.peer(message, from: node), to: route.nodeID)

@@ -33,21 +33,25 @@ extension NodeMachine {
         }
         if manager?.levels.note(message, of: node, from: source, store) == true { manager?.nodesToCheck.insert(node) }
         guard manager?.levels.outdated.contains(node) == false else { return [] }
-        let managers = managerIDs
-        guard
-            let outcome = manager?.dispatcher.receive(message, from: node, store, managers: managers, at: now)
-        else {
-            return []
-        }
+        guard let outcome = manager?.dispatcher.receive(message, from: node, store, at: now) else { return [] }
         manager?.report(outcome)
         if case .routesConfirmed(let position) = message { manager?.routes.confirm(position, by: node) }
         if case .renewLeases(let request) = message { manager?.leases.receive(request, from: node) }
         manager?.heard(node, through: source == node ? nil : source, store, at: now)
-        if case .open = message {
-            manager?.nodesToCheck.insert(node)
+        return post(outcome.messages)
+    }
+
+    /// Sends what a round has derived.
+    mutating func dispatched(_ result: DispatchRound.Result, at now: Instant) -> [NodeEffect] {
+        guard let messages = manager?.dispatcher.finishRound(result, at: now) else { return [] }
+        manager?.routes.roundFinished()
+        for outgoing in messages {
+            guard case .update(let update) = outgoing.message, case .held = update.base else { continue }
+            // The node has a session now.
+            manager?.nodesToCheck.insert(outgoing.node)
             manager?.mustCheckVoters = true
         }
-        return post(outcome.messages)
+        return post(messages)
     }
 
     mutating func renewLeases(at now: Instant) -> [NodeEffect] {

@@ -1,5 +1,6 @@
 import Consensus
 import Dispatching
+import HostSystem
 import Logging
 import Membership
 import Persistence
@@ -76,6 +77,8 @@ final class NodeDriver {
     private var deadline: Instant?
     private var metrics = ConsensusMetrics()
     private let plannerMetrics = PlannerMetrics()
+    /// Its own thread, so that a task's start never waits for a plan or a request. Only a leader creates it.
+    private lazy var dispatchThread = BlockingThread()
     private let loadExchange: NodeLoadExchange
     private var unusedResources = UnusedResources()
 
@@ -233,6 +236,8 @@ final class NodeDriver {
                 }
                 await self.step(.planned(plan), of: generation)
             }
+        case .dispatch(let round):
+            Task.detached(executorPreference: dispatchThread) { self.receive(.dispatched(round.run()), of: generation) }
         case .saveSnapshot(let store, let index, let term, let members): saveSnapshot(store, index, term, members)
         case .respond(let ticket, let result): requests.answerWrite(ticket, result)
         case .readable(let ticket, let result):
@@ -408,7 +413,7 @@ final class NodeDriver {
     var nodeID: ObjectID? { holder?.machine.nodeID }
     var epoch: UInt64? { holder?.machine.epoch }
     /// The agent's session with the leader.
-    var sessionID: SessionID? { holder?.machine.session.session }
+    var sessionID: SessionID? { holder?.sessionID }
     /// Whether the leader has told this worker that the swarm has no resource of these kinds.
     func isUnused(_ kinds: [String]) -> Bool { !isManager && unusedResources.contains(kinds, in: sessionID) }
     var assignedTasks: TaskList { holder?.machine.agent.assignment?.tasks ?? TaskList() }
