@@ -4,6 +4,7 @@ import EngineHTTP
 import Execution
 import HostSystem
 import RegistryClient
+import Store
 import SwarmCore
 import SwarmNode
 
@@ -15,6 +16,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     private static let margin: Duration = .seconds(1)
 
     private let directory: ImageDirectory
+    private let replicator: ImageReplicator
     private let context: NodeContext
     private let driver: NodeDriver
     private let nodeCalls: NodeCalls
@@ -23,6 +25,7 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     init(_ node: NodeParts) {
         (context, driver, nodeCalls) = (node.context, node.driver, node.nodeCalls)
         directory = ImageDirectory(node.view, nodeCalls)
+        replicator = ImageReplicator(context, node.view, nodeCalls, directory)
     }
 
     func start(on host: DaemonHost) async {
@@ -44,7 +47,8 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     func addRoutes(to router: inout Router, _ api: NodeAPI) { RollbackImageCheck(api: api).add(to: &router) }
 
     /// Keeps the images that services need on two nodes, until the task is cancelled.
-    func run(_ api: NodeAPI) async { await ImageReplicator(context, api.view, nodeCalls, directory).run() }
+    func run(_ api: NodeAPI) async { await replicator.run() }
+    func didCommit(_ commit: Commit) { replicator.note(commit) }
 
     // MARK: Answering
 

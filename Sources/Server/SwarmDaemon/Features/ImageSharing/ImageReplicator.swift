@@ -24,35 +24,71 @@ final class ImageReplicator {
     private let view: NodeView
     private let nodeCalls: NodeCalls
     private let directory: ImageDirectory
+    /// The stored services and stack revisions that have changed since the last check.
+    private var changed: Set<ObjectID> = []
+    /// The needed images that were checked. Between surveys it may hold some that are no longer needed.
+    private var images: Set<ImageKey> = []
+    /// Whether ``images`` may differ from what the store says.
+    private var isOutdated: Bool = true
 
     init(_ context: NodeContext, _ view: NodeView, _ nodeCalls: NodeCalls, _ directory: ImageDirectory) {
         (self.context, self.view, self.nodeCalls, self.directory) = (context, view, nodeCalls, directory)
     }
 
+    func note(_ commit: Commit) {
+        guard view.isLeader else {
+            isOutdated = true
+            return
+        }
+        for change in commit.changes {
+            let id: ObjectID
+            switch change.after ?? change.before {
+            case .service(let service):
+                id = service.id
+                // The image may be built again before another service uses it.
+                if change.after == nil, let key = ImageKey(service.spec.taskTemplate.containerSpec?.image ?? "") {
+                    images.remove(key)
+                }
+            case .config(let config) where config.spec.labels?[StackLabel.revision] != nil: id = config.id
+            default: continue
+            }
+            if change.after == nil { changed.remove(id) } else { changed.insert(id) }
+            isOutdated = true
+        }
+    }
+
     func run() async {
-        var (images, nodes): (Set<ImageKey>, Set<ObjectID>) = ([], [])
+        var nodes: Set<ObjectID> = []
         var (index, nextSurvey): (UInt64, Instant) = (0, context.clock.now())
         while await context.clock.tick(every: Self.checkInterval) {
             guard view.isLeader else {
                 if index != 0 { Self.uncopied.set(0) }
-                (images, nodes, index) = ([], [], 0)
+                (images, changed, nodes, index, isOutdated) = ([], [], [], 0, true)
                 continue
             }
-            let store: ObjectStore = view.store
-            var added: Set<ImageKey> = []
-            if store.index != index {
-                let needed: Set<ImageKey> = Set(await directory.needs.images(in: store) { _ in true }.keys)
+            if view.store.index != index {
                 var ready: Set<ObjectID> = []
-                store.nodes.forEach { if $0.status.state == "ready" { ready.insert($0.id) } }
+                view.store.nodes.forEach { if $0.status.state == "ready" { ready.insert($0.id) } }
                 if ready != nodes { nextSurvey = context.clock.now() }
-                (added, images, nodes, index) = (needed.subtracting(images), needed, ready, store.index)
+                (nodes, index) = (ready, view.store.index)
             }
+            let added: Set<ImageKey> = await takeAddedImages()
             // Images are built on managers. Asking them first spares the other nodes a call for each registry image.
             guard nextSurvey <= context.clock.now() ? true : await isAnyOnOneManager(added) else { continue }
+            if exchange(&isOutdated, with: false) {
+                images = Set(await directory.needs.images(in: view.store) { _ in true }.keys)
+            }
             let failures: Int = await replicate(images)
             Self.uncopied.set(failures)
             nextSurvey = context.clock.now() + (failures == 0 ? Self.surveyInterval : Self.retryInterval)
         }
+    }
+
+    private func takeAddedImages() async -> Set<ImageKey> {
+        guard !changed.isEmpty else { return [] }
+        let needed: Set<ImageKey> = await directory.needs.images(of: exchange(&changed, with: []), in: view.store)
+        defer { images.formUnion(needed) }
+        return needed.subtracting(images)
     }
 
     private func isAnyOnOneManager(_ keys: Set<ImageKey>) async -> Bool {

@@ -51,6 +51,16 @@ actor NeededImages {
         return users
     }
 
+    /// The images of these services and stack revisions alone.
+    func images(of objects: Set<ObjectID>, in store: ObjectStore) -> Set<ImageKey> {
+        var found: [Need] = []
+        for id in objects {
+            if let service = store.services[id] { found += Self.needs(of: service) }
+            if let config = store.configs[id] { found += Self.needs(inRevision: config).map(\.need) }
+        }
+        return Set(found.compactMap(\.key))
+    }
+
     func uses(of query: ImageUseQuery, in store: ObjectStore) -> [String: ImageUse] {
         var uses: [String: ImageUse] = [:]
         for need in needs(in: store) {
