@@ -66,6 +66,14 @@ struct RouteReviewTests {
         #expect(label("swarmd-web-proxied.rule") == nil)
     }
 
+    @Test func `routes depend only on the edge, on other Traefiks and on services with their labels`() {
+        var specs: [ServiceSpec] = ["plain", EdgeService.name, "a", "b", "c"].map { ServiceSpec(name: $0) }
+        specs[2].labels = ["Traefik.enable": "true"]
+        specs[3].taskTemplate.containerSpec = ContainerSpec(labels: ["traefik.enable": "true"])
+        specs[4].taskTemplate.containerSpec = ContainerSpec(image: "traefik:3")
+        #expect(specs.map(RouteReview.dependsOn) == [false, true, true, true, true])
+    }
+
     @Test mutating func `a plain route needs no certificate, and an older edge keeps redirecting it`() throws {
         #expect(try problems(["http.routers.web.entrypoints": "web"]) == "")
         #expect(label("swarmd-web-plain.entrypoints") == "http")

@@ -49,6 +49,14 @@ package struct RouteReview: Sendable {
         }
     }
 
+    /// False if the service can change no route, and no review of any service.
+    package static func dependsOn(_ spec: ServiceSpec) -> Bool {
+        spec.name.lowercased() == EdgeService.name || runsTraefik(spec)
+            || [spec.labels, spec.taskTemplate.containerSpec?.labels].contains {
+                $0?.keys.contains(where: RouteLabels.isTraefik) == true
+            }
+    }
+
     /// The spec need not be stored yet.
     package mutating func review(_ spec: ServiceSpec) -> Result {
         let (own, misplaced) = (RouteLabels(spec.labels), RouteLabels(spec.taskTemplate.containerSpec?.labels))

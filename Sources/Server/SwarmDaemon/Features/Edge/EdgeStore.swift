@@ -43,7 +43,10 @@ final class EdgeStore {
     func note(_ commit: Commit) {
         let matters: Bool = commit.changes.contains { change in
             switch change.after ?? change.before {
-            case .service: true
+            case .service:
+                [change.before, change.after].contains { object in
+                    if case .service(let service)? = object { RouteReview.dependsOn(service.spec) } else { false }
+                }
             case .task(let task): task.serviceName == EdgeService.name
             case .resource(let resource): resource.spec.kind.hasPrefix(EdgeSettings.kind)
             default: false
