@@ -38,9 +38,8 @@ struct NodeLedger {
         hostPorts = nodes.map { _ in [] }
         for (position, node) in nodes.enumerated() {
             let booking = store.booking(ofNode: node.id)
-            guard booking.isComplete else {
-                store.forEachTask(onNode: node.id) { if $0.holdsResources { _ = add($0, at: position) } }
-                continue
+            for id in booking.isComplete ? [] : store.lookups.placement.irregularTasks(on: node.id) {
+                store.tasks.visit(id) { _ = add($0, at: position) }
             }
             totals[position] = booking.tasks
             freeNanoCPUs[position] = freeNanoCPUs[position].saturatingSubtract(booking.nanoCPUs)

@@ -18,43 +18,71 @@ package struct Scheduler {
     private let load: LoadScorer
     /// The services with a pending task that is a standby, or has a node with its volumes.
     private var withSuccessors: Set<ObjectID> = []
+    /// The services of the tasks that it has changed.
+    private var changed: Set<ObjectID> = []
+    private var tries: Int = 0
 
     /// A plan's last step: what it decides is in the draft's actions, not in its store.
     /// - Parameter weight: of a stack's share. The empty name stands for the services outside stacks.
     /// - Parameter preemptor: without one, no task makes room for another.
+    /// - Returns: how often it has tried a task, which is what tests measure its work by.
+    @discardableResult
     package static func schedule(
         _ draft: inout StoreDraft, at now: Timestamp, loads: [ObjectID: NodeLoad] = [:],
         preemptor: (any Preemptor)? = nil, weight: (String) -> Int = { _ in 1 }
-    ) {
-        var pending: [ObjectID: [(turn: Int, slot: Int, id: ObjectID)]] = [:]
-        var (withVolumes, withStandbys): (Set<ObjectID>, Set<ObjectID>) = ([], [])
-        var hasWaited = false
-        draft.store.forEachPendingTask { task in
-            guard task.desiredState <= .complete else { return }
-            let service = task.serviceID ?? ""
-            pending[service, default: []].append((task.volumeNode == nil ? 1 : 0, task.slot ?? 0, task.id))
-            if task.volumeNode != nil || task.spec.containerSpec?.mounts?.contains(where: \.isLocalVolume) == true {
-                withVolumes.insert(service)
-            }
-            if task.isStandby { withStandbys.insert(service) }
-            if !hasWaited, task.status.err != nil { hasWaited = task.reservesRoom }
+    ) -> Int {
+        let pending: PendingTasks = PendingTasks(in: draft.store)
+        guard !pending.queues.isEmpty else {
+            draft.park(pending.remembered(unchanged: []))
+            return 0
         }
-        guard !pending.isEmpty else { return }
         var start = Scheduler(draft: draft, now: now, loads: loads)
-        start.withSuccessors = withVolumes.union(withStandbys)
-        let services = start.ordered(pending.keys, withVolumes: withVolumes)
-        func tasks(of service: ObjectID) -> [ObjectID] { (pending[service] ?? []).sorted { $0 < $1 }.map(\.id) }
+        start.withSuccessors = pending.withVolumes.union(pending.withStandbys)
+        let services = start.ordered(pending.queues.keys, withVolumes: pending.withVolumes)
         // Service by service: what a search knows of all nodes is still true when the next task of its service comes,
         // and would not be after another service's.
         var scheduler = start
-        let hasRoom = services.allSatisfy { service in
-            pending[service]?.contains { scheduler.draft.accepts(.task, $0.id) } != true
-                || scheduler.place(tasks(of: service), of: service)
-        }
+        let hasRoom = services.allSatisfy { scheduler.place(pending.queues[$0] ?? ServiceQueue(), of: $0) }
         // A full draft hides the tasks that have waited.
-        guard !hasRoom || hasWaited && scheduler.draft.isFull else { return draft = scheduler.draft }
-        var fair = FairPlacement(start, preemptor: preemptor)
-        draft = fair.place(services.flatMap(tasks), weight: weight)
+        if !hasRoom || pending.hasWaited && scheduler.draft.isFull {
+            start.tries = scheduler.tries
+            scheduler = start.placingFairly(pending, of: services, preemptor: preemptor, weight: weight)
+        }
+        draft = scheduler.draft
+        let unchanged: [ObjectID] = draft.isFull ? [] : services.filter { !scheduler.changed.contains($0) }
+        draft.park(pending.remembered(unchanged: unchanged))
+        return scheduler.tries
+    }
+
+    /// Parked tasks stay out of the queue if they get the same answer before and after it. Nodes only fill up in
+    /// between, so they would have got that answer in their turn too.
+    private func placingFairly(
+        _ pending: PendingTasks, of services: [ObjectID], preemptor: (any Preemptor)?, weight: (String) -> Int
+    ) -> Scheduler {
+        var tries: Int = tries
+        func stillWaiting(among services: [ObjectID], after scheduler: Scheduler) -> Set<ObjectID> {
+            var probe: FairPlacement = FairPlacement(scheduler, preemptor: preemptor)
+            return Set(services).filter { service in
+                guard let heads = pending.heads(of: service) else { return false }
+                tries += heads.count
+                return heads.allSatisfy { probe.leavesWaiting($0) }
+            }
+        }
+        func place(_ services: [ObjectID]) -> FairPlacement {
+            let tasks: [ObjectID] = services.flatMap { pending.queues[$0]?.all ?? [] }
+            var fair: FairPlacement = FairPlacement(self, preemptor: preemptor)
+            fair.place(tasks, weight: weight)
+            tries += tasks.count
+            return fair
+        }
+        let stuck: Set<ObjectID> = stillWaiting(among: services, after: self)
+        var fair: FairPlacement = place(services.filter { !stuck.contains($0) })
+        let isSettled: Bool =
+            fair.scheduler.changed.isEmpty || stillWaiting(among: Array(stuck), after: fair.scheduler) == stuck
+        if !stuck.isEmpty, fair.holdsRoom || !isSettled { fair = place(services) }
+        var result: Scheduler = fair.scheduler
+        result.tries = tries
+        return result
     }
 
     private init(draft: StoreDraft, now: Timestamp, loads: [ObjectID: NodeLoad]) {
@@ -82,11 +110,17 @@ package struct Scheduler {
     }
 
     /// Returns false as soon as a task lacks room, because the order matters then.
-    private mutating func place(_ tasks: [ObjectID], of service: ObjectID) -> Bool {
+    private mutating func place(_ queue: ServiceQueue, of service: ObjectID) -> Bool {
+        guard !draft.isFull || queue.singles.contains(where: { draft.accepts(.task, $0.place.id) }) else { return true }
+        var reader: ServiceQueue.Reader = ServiceQueue.Reader(queue)
         var placer = placer(of: service)
         var hasLookedForRoom = false
-        for id in tasks {
-            guard draft.accepts(.task, id), var task = draft.store.tasks[id] else { continue }
+        while let id = reader.next() {
+            guard draft.accepts(.task, id), var task = draft.store.tasks[id] else {
+                reader.skipGroup()
+                continue
+            }
+            tries += 1
             let choice = choose(for: &task, &placer, by: ledger)
             if case .waits = choice.decision, !hasLookedForRoom || task.nodeID != nil {
                 guard draft.store.priority(of: task) == 0 else { return false }
@@ -98,7 +132,13 @@ package struct Scheduler {
                     return false
                 }
             }
+            let before: Int = draft.changes
             record(choice, for: &task, &placer)
+            if task.status.state == .assigned || !choice.predecessors.isEmpty {
+                reader.resumeGroups()
+            } else if draft.changes == before {
+                reader.skipGroup()
+            }
         }
         return true
     }
@@ -152,6 +192,7 @@ package struct Scheduler {
             task.volumeNode = choice.volumes?.owner ?? task.volumeNode
         }
         task.status.timestamp = now
+        changed.insert(task.serviceID ?? "")
         // The next task that shares a volume must see this one's claim.
         if task.volumeClaims == nil { draft.conclude(task) } else { draft.put(.task(task)) }
     }

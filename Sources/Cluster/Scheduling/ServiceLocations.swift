@@ -87,7 +87,9 @@ extension AffinityGraph {
     package init(of store: ObjectStore, changed: ServiceSpec? = nil) {
         self.init()
         func find(_ name: String) -> ServiceSpec? { store.services.named(name)?.spec }
-        store.services.forEach { if $0.spec.name != changed?.name { add($0.spec, find: find) } }
+        for service in store.services(with: .affinityRules) where service.spec.name != changed?.name {
+            add(service.spec, find: find)
+        }
         if let changed { add(changed, find: find) }
     }
 }

@@ -25,12 +25,16 @@ struct ServiceTally {
         var hasFailures = false
         // Failures of an earlier template do not count against this one.
         let template = store.services[service]?.spec.taskTemplate
-        store.forEachTask(ofService: service) { task in
-            guard let position = task.nodeID.flatMap({ ledger.positions[$0] }) else { return }
-            if task.takesRoom { counts[position] += 1 }
+        let index: PlacementIndex = store.lookups.placement
+        index.forEachNode(of: service) { node, count in
+            if let position = ledger.positions[node] { counts[position] = count }
+        }
+        let since: Timestamp = now + (.zero - max(Self.failuresRemembered, Redirection.period))
+        for id in index.failedTasks(of: service, after: since) {
+            guard let task = store.tasks[id], let position = ledger.positions[task.nodeID ?? ""] else { continue }
             guard task.status.isInterrupted != true else {
                 if Redirection.expiry(of: task, at: now) != nil { shortages[position] = 2 }
-                return
+                continue
             }
             if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now, task.spec == template {
                 failures[position] += 1

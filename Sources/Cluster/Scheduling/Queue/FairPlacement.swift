@@ -9,7 +9,9 @@ struct FairPlacement {
     /// Of one service's tasks in one plan, because each search reads every node. The rest come in later plans.
     private static let maximumSearches: Int = 64
 
-    private var scheduler: Scheduler
+    private(set) var scheduler: Scheduler
+    /// Whether it has kept room for a task, or preempted for one.
+    private(set) var holdsRoom: Bool = false
     private let preemptor: (any Preemptor)?
     private var placers: [ObjectID: ServicePlacer] = [:]
     /// The ledger without the room that is held by preemptions and for higher priorities.
@@ -31,7 +33,7 @@ struct FairPlacement {
     }
 
     /// It ends when the draft is full, because the tasks that are in it already would pass the others.
-    mutating func place(_ tasks: [ObjectID], weight: (String) -> Int) -> StoreDraft {
+    mutating func place(_ tasks: [ObjectID], weight: (String) -> Int) {
         var queue: TaskQueue = TaskQueue(tasks, in: scheduler.draft.store, weight: weight)
         var placed: Set<ObjectID> = []
         for id in queue.early where !scheduler.draft.isFull {
@@ -46,7 +48,15 @@ struct FairPlacement {
             if let task = place(entry.id, isEarly: false) { queue.notePlacement(of: task) }
             if let task = newHold.take() { queue.noteHold(for: task) }
         }
-        return scheduler.draft
+    }
+
+    /// Whether the task's turn would change nothing, if it came first. Ask before any task is placed.
+    mutating func leavesWaiting(_ id: ObjectID) -> Bool {
+        var trial: FairPlacement = self
+        _ = trial.place(id, isEarly: false)
+        guard !trial.holdsRoom, trial.scheduler.draft.changes == scheduler.draft.changes else { return false }
+        search = trial.search
+        return true
     }
 
     /// Returns the task if it has got a node. An early one that has not tries again in its turn.
@@ -122,6 +132,7 @@ struct FairPlacement {
         }
         // Unless the task would really start, its victims would return and be preempted again.
         guard let found, accepts(task, placer, by: room(for: task).without(found.leaving)) else { return nil }
+        holdsRoom = true
         for victim in found.victims {
             preemptor?.preempt(victim, for: task.id, in: &scheduler.draft)
             for id in [victim.id, victim.partnerID].compactMap(\.self) {

@@ -26,12 +26,12 @@ struct RoomSearch {
 
     init(in store: ObjectStore, _ ledger: NodeLedger) {
         self.store = store
-        let relevant: Int = store.services.count { $0.spec.isJob || $0.spec.labels?[TaskPriority.label] != nil }
-        for (position, node) in ledger.nodes.enumerated() where relevant > 0 && ledger.isAvailable[position] {
-            store.forEachTask(onNode: node.id) { task in
-                guard task.holdsResources, task.quarantine == nil, task.reservesRoom,
+        guard store.lookups.catalog.hasService(with: .jobOrPriority) else { return }
+        for (position, node) in ledger.nodes.enumerated() where ledger.isAvailable[position] {
+            for task in store.lookups.placement.yieldingTasks(on: node.id).compactMap({ store.tasks[$0] }) {
+                guard task.quarantine == nil,
                     !task.takesRoom || task.jobIteration != nil || store.priority(of: task) < 0
-                else { return }
+                else { continue }
                 candidates[position, default: []].append(task)
             }
             candidates[position]?.sort { $0.sparingOrder(in: store) < $1.sparingOrder(in: store) }

@@ -23,10 +23,9 @@ package struct StackShares {
             Self.add(node.description.resources, to: &offered)
         }
         for stack in stacks { weights[stack] = weight(stack) }
-        store.services.forEach { service in
-            guard stacks.contains(service.spec.labels?[StackLabel.namespace] ?? "") else { return }
+        for service in stacks.sorted().flatMap({ store.lookups.catalog.services(with: .stack($0)) }) {
             // A task that has been told to stop is about to return its room.
-            store.forEachTask(ofService: service.id) { if $0.status.state >= .assigned { add($0) } }
+            store.forEachTask(ofService: service) { if $0.status.state >= .assigned { add($0) } }
         }
     }
 
