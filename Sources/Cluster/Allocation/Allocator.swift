@@ -35,10 +35,41 @@ package struct Allocator {
     private lazy var ingress = draft.store.ingressNetwork
 
     /// Allocates everything that is still missing; what cannot be had is said in the tasks' status.
-    package static func allocate(_ draft: inout StoreDraft, at now: Timestamp, facts: AllocationFacts) {
-        var allocator = Allocator(draft: draft, now: now, facts: facts)
-        for network in allocator.draft.store.networks.sorted
-        where network.subnet == nil && !network.spec.isConfiguredByNodes {
+    /// - Returns: how often it has tried a task, which is what tests measure its work by.
+    @discardableResult
+    package static func allocate(_ draft: inout StoreDraft, at now: Timestamp, facts: AllocationFacts) -> Int {
+        // Tasks that wait are left out, unless the pass turns out to change something that they depend on.
+        if let wait = draft.store.settled.addressWait, let others = wait.otherTasks(in: draft.store) {
+            let next: StoreDraft = allocating(others, in: draft, at: now, facts: facts)
+            if !next.isFull, wait.otherTasks(in: next.store)?.isEmpty == true {
+                draft = next
+                return others.count
+            }
+        }
+        let tasks: [ObjectID] = draft.store.newTaskIDs
+        draft = allocating(tasks, in: draft, at: now, facts: facts)
+        draft.park(draft.isFull ? nil : wait(in: draft.store))
+        return tasks.count
+    }
+
+    /// What the tasks that are still new depend on; nil if there are none.
+    private static func wait(in store: ObjectStore) -> AddressWait? {
+        guard store.newTaskCount > 0 else { return nil }
+        var (services, networks): (Set<ObjectID>, Set<ObjectID>) = ([], [])
+        for task in store.newTaskIDs.compactMap({ store.tasks[$0] }) {
+            let service: Service? = store.services[task.serviceID ?? ""]
+            if let id = task.serviceID { services.insert(id) }
+            networks.formUnion((task.spec.networks ?? service?.spec.networks ?? []).compactMap(\.target))
+            if service?.hasIngressPorts == true, let id = store.lookups.catalog.ingressID { networks.insert(id) }
+        }
+        return AddressWait(in: store, services: services, networks: networks)
+    }
+
+    private static func allocating(
+        _ tasks: [ObjectID], in draft: StoreDraft, at now: Timestamp, facts: AllocationFacts
+    ) -> StoreDraft {
+        var allocator = Allocator(tasks, draft: draft, now: now, facts: facts)
+        for network in draft.store.lookups.catalog.networksWithoutSubnet.compactMap({ draft.store.networks[$0] }) {
             guard !allocator.draft.isFull else { break }
             allocator.allocate(network)
         }
@@ -50,18 +81,18 @@ package struct Allocator {
             }
             allocator.allocate(service)
         }
-        for id in allocator.draft.store.newTaskIDs {
+        for id in tasks {
             guard allocator.draft.accepts(.task, id), let task = allocator.draft.store.tasks[id] else {
                 break
             }
             allocator.allocate(task)
         }
-        draft = allocator.draft
+        return allocator.draft
     }
 
-    private init(draft: StoreDraft, now: Timestamp, facts: AllocationFacts) {
+    private init(_ tasks: [ObjectID], draft: StoreDraft, now: Timestamp, facts: AllocationFacts) {
         (self.draft, self.now, self.facts) = (draft, now, facts)
-        replacements = Replacement.all(in: draft.store)
+        replacements = Replacement.all(in: draft.store, among: tasks)
         predecessorIDs = Dictionary(uniqueKeysWithValues: replacements.map { ($0.taskID, $0.predecessorID) })
     }
 

@@ -1,7 +1,7 @@
 import Store
 import SwarmModel
 
-/// Numbers a service's published ports, in time linear in the number of ports in the swarm.
+/// Numbers a service's published ports. It reads only the services with numbers near those that it considers.
 enum PortAllocation {
     private struct Target: Hashable {
         var port: UInt32?
@@ -21,13 +21,15 @@ enum PortAllocation {
         let dynamic = ports.indices.filter { ports[$0].isDynamic }
         guard !dynamic.isEmpty else { return ports }
         var taken = Set(ports.compactMap(\.publishedPort))
-        store.services.forEach { other in
-            guard other.id != service.id else { return }
-            // The specification counts too: the other service's ports may not be allocated yet.
-            for port in [other.endpoint.ports ?? [], other.spec.endpointSpec?.ports ?? []].joined() {
-                taken.insert(port.publishedPort ?? 0)
+        func takePorts(near numbers: [UInt32]) {
+            for other in store.services(nearPorts: numbers) where other.id != service.id {
+                // The specification counts too: the other service's ports may not be allocated yet.
+                for port in [other.endpoint.ports ?? [], other.spec.endpointSpec?.ports ?? []].joined() {
+                    taken.insert(port.publishedPort ?? 0)
+                }
             }
         }
+        takePorts(near: (service.endpoint.ports ?? []).compactMap(\.publishedPort))
         var previous: [Target: [UInt32]] = [:]
         for port in (service.endpoint.ports ?? []).reversed() {
             guard let number = port.publishedPort, PortConfig.dynamicRange.contains(number), !taken.contains(number)
@@ -38,6 +40,8 @@ enum PortAllocation {
             let number = previous[Target(ports[index])]?.popLast()
             ports[index].publishedPort = number.flatMap { taken.insert($0).inserted ? $0 : nil }
         }
+        guard dynamic.contains(where: { ports[$0].isDynamic }) else { return ports }
+        takePorts(near: Array(PortConfig.dynamicRange))
         taken.formUnion(reserved)
         // A number that was freed comes last: outside proxies may still send to it.
         let freed: [UInt32] = store.freed.ports.filter { taken.insert($0).inserted }

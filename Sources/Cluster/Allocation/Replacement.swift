@@ -4,63 +4,32 @@ package import SwarmModel
 
 /// A task that needs addresses and replaces an earlier task of its slot. It has priority over all other requests.
 struct Replacement {
-    private struct Slot: Hashable {
-        var number: Int?
-        var nodeID: ObjectID?
-
-        init(_ task: SwarmTask, of service: Service) {
-            (number, nodeID) = service.spec.isGlobal ? (nil, task.nodeID) : (task.slot, nil)
-        }
-    }
-
     let taskID: ObjectID
     let createdAt: Timestamp
     /// The slot's latest task that had its addresses.
     let predecessorID: ObjectID
     let networkIDs: [ObjectID]
 
-    /// All replacements that wait in the store, oldest first.
-    static func all(in store: ObjectStore) -> [Replacement] {
-        var waiting: [ObjectID: [ObjectID]] = [:]
-        for id in store.newTaskIDs {
-            store.tasks.visit(id) { task in
-                if let service = task.serviceID, task.desiredState <= .complete {
-                    waiting[service, default: []].append(id)
-                }
-            }
-        }
-        guard !waiting.isEmpty else { return [] }
-        let ingressID = store.ingressNetwork?.id
+    /// The replacements among the new tasks, by default all that the store has, oldest first.
+    static func all(in store: ObjectStore, among ids: [ObjectID]? = nil) -> [Replacement] {
         var replacements: [Replacement] = []
-        for (serviceID, taskIDs) in waiting {
-            guard let service = store.services[serviceID] else { continue }
-            let predecessors = predecessors(of: service, in: store)
-            let ingress = service.hasIngressPorts ? [ingressID].compactMap(\.self) : []
-            for id in taskIDs {
-                guard let task = store.tasks[id], let predecessor = predecessors[Slot(task, of: service)] else {
-                    continue
-                }
-                let networks = (task.spec.networks ?? service.spec.networks ?? []).compactMap(\.target)
-                replacements.append(
-                    Replacement(
-                        taskID: id, createdAt: task.createdAt, predecessorID: predecessor.id,
-                        networkIDs: ingress + networks))
-            }
+        for id in ids ?? store.newTaskIDs {
+            guard let task = store.tasks[id], task.desiredState <= .complete,
+                let predecessor = predecessor(of: task, in: store), let service = store.services[task.serviceID ?? ""]
+            else { continue }
+            let ingress = service.hasIngressPorts ? [store.lookups.catalog.ingressID].compactMap(\.self) : []
+            let networks = (task.spec.networks ?? service.spec.networks ?? []).compactMap(\.target)
+            replacements.append(
+                Replacement(
+                    taskID: id, createdAt: task.createdAt, predecessorID: predecessor, networkIDs: ingress + networks))
         }
         return replacements.sorted { ($0.createdAt, $0.taskID) < ($1.createdAt, $1.taskID) }
     }
 
-    private static func predecessors(
-        of service: Service, in store: ObjectStore
-    ) -> [Slot: (createdAt: Timestamp, id: ObjectID)] {
-        var latest: [Slot: (createdAt: Timestamp, id: ObjectID)] = [:]
-        store.forEachTask(ofService: service.id) { task in
-            guard task.wasAllocated, task.desiredState != .remove else { return }
-            let slot = Slot(task, of: service)
-            if let known = latest[slot], known > (task.createdAt, task.id) { return }
-            latest[slot] = (task.createdAt, task.id)
-        }
-        return latest
+    private static func predecessor(of task: SwarmTask, in store: ObjectStore) -> ObjectID? {
+        store.lookups.placement.tasks(inSlotOf: task).compactMap { store.tasks[$0] }
+            .filter { $0.wasAllocated && $0.desiredState != .remove }
+            .max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }?.id
     }
 }
 
