@@ -1,22 +1,13 @@
 package import Store
 import SwarmModel
 
-/// The stacks that have a policy or any object. They are collected on first use, which few requests need.
+/// The stacks that have a policy or any object.
 package final class KnownStacks {
     private let store: ObjectStore
 
     /// In lower case, because the names of objects are unique without regard to case.
-    private lazy var names: Set<String> = {
-        var found = Set(store.resources(ofKind: StackPolicy.kind).map(\.spec.name))
-        func add(_ labels: [String: String]?) {
-            if let stack = stackName(in: labels) { found.insert(stack) }
-        }
-        store.services.forEach { add($0.spec.labels) }
-        store.networks.forEach { add($0.spec.labels) }
-        store.secrets.forEach { add($0.spec.labels) }
-        store.configs.forEach { add($0.spec.labels) }
-        return Set(found.map { $0.lowercased() })
-    }()
+    private lazy var withPolicy: Set<String> = Set(
+        store.resources(ofKind: StackPolicy.kind).map { $0.spec.name.lowercased() })
 
     package init(_ store: ObjectStore) { self.store = store }
 
@@ -24,8 +15,9 @@ package final class KnownStacks {
     package func containsOwner(of name: String, longerThan length: Int) -> Bool {
         let bytes = Array(name.lowercased().utf8.prefix(NameRule.maximumLength))
         return bytes.indices.contains { index in
-            index > length && bytes[index] == UInt8(ascii: "_")
-                && names.contains(String(decoding: bytes[..<index], as: UTF8.self))
+            guard index > length, bytes[index] == UInt8(ascii: "_") else { return false }
+            let stack = String(decoding: bytes[..<index], as: UTF8.self)
+            return store.lookups.catalog.hasStack(named: stack) || withPolicy.contains(stack)
         }
     }
 }

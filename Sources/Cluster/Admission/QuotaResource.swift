@@ -34,13 +34,7 @@ enum QuotaResource: CaseIterable {
 
     /// What all services of a stack count towards its quota.
     func usage(ofStack stack: String?, in store: ObjectStore) -> Int64 {
-        var total: Int64 = 0
-        store.services.forEach { service in
-            if stackName(in: service.spec.labels) == stack {
-                total = total.saturatingAdd(usage(of: service, in: store))
-            }
-        }
-        return total
+        store.services(with: .stack(stack ?? "")).reduce(0) { $0.saturatingAdd(usage(of: $1, in: store)) }
     }
 
     /// How much more of its stack's quota a service needs after a change; 0 if it needs no more.

@@ -71,7 +71,7 @@ extension EngineRoutes {
     private func isBeingLeft(_ network: Network, _ store: ObjectStore) -> Bool {
         // Where no service publishes a port any more, updates are about to replace what did.
         if network.spec.ingress == true { return !store.services.sorted.contains(where: \.usesIngress) }
-        return !store.services.sorted.contains { $0.networkTargets.contains(network.id) }
+        return !store.services(onNetwork: network.id).contains { $0.networkTargets.contains(network.id) }
             && store.tasks(onNetwork: network.id).allSatisfy {
                 $0.status.state.isTerminal || $0.desiredState > .running
             }
@@ -166,7 +166,7 @@ extension EngineRoutes {
     /// Whether tasks of this node or of others have addresses on it, or services ask for it.
     private func isUsed(_ network: Network, _ store: ObjectStore) -> Bool {
         !store.tasks(onNetwork: network.id).allSatisfy(\.status.state.isTerminal)
-            || store.services.sorted.contains { $0.networkTargets.contains(network.id) }
+            || store.services(onNetwork: network.id).contains { $0.networkTargets.contains(network.id) }
     }
 
     private static func local(_ name: String) -> JSONValue {

@@ -4,6 +4,8 @@ import SwarmCore
 import SwarmModel
 
 /// Holds a stack to its ``PoolShare`` of each of the swarm's pools.
+///
+/// While the store's running totals show that half of a pool is free, it does not read the other services.
 struct PoolCheck {
     typealias Change = (old: Service?, new: Service)
 
@@ -12,18 +14,25 @@ struct PoolCheck {
 
     /// What one change frees does not count for another, because their requests may arrive in any order.
     func violations(of changes: [Change]) -> [Violation] {
+        /// `total` is at least what all services hold together, apart from those of an irregular size.
         func check(
-            _ unit: String, _ capacity: Int, stored: ((Service) -> Int)? = nil, _ demand: (Service) -> Int
+            _ unit: String, _ capacity: Int, total: Int? = nil, stored: ((Service) -> Int)? = nil,
+            _ demand: (Service) -> Int
         ) -> Violation? {
             let growth = growth(of: changes, demand)
             guard growth > 0 else { return nil }
+            if let total {
+                let irregular: Int = store.services(with: .irregularSize).reduce(0) { $0 + (stored?($1) ?? demand($1)) }
+                if PoolShare.isAmple(capacity, for: total + irregular + growth) { return nil }
+            }
             var share = PoolShare(of: unit, capacity: capacity)
             store.services.forEach { share.count(stored?($0) ?? demand($0), isOwn: isOwn($0.spec.labels)) }
             return share.violation(adding: growth, to: stack)
         }
+        let (usage, nodes): (SwarmUsage, Int) = (store.usage, store.nodes.count)
         let found: [Violation?] = [
-            check("services", SwarmLimit.services.maximum) { _ in 1 },
-            check("tasks", SwarmLimit.tasks.maximum) { service in
+            check("services", SwarmLimit.services.maximum, total: store.services.count) { _ in 1 },
+            check("tasks", SwarmLimit.tasks.maximum, total: usage.tasks(nodes: nodes)) { service in
                 // A stored sidecar counts with its partner.
                 let spec = store.partner(of: service.spec)?.spec ?? service.spec
                 if service.spec.isSidecar, store.services.contains(service.id) { return 0 }
@@ -31,12 +40,14 @@ struct PoolCheck {
                 return (spec.isGlobal ? store.nodes.count : count) * (1 + store.sidecars(of: service).count)
             },
             check(
-                "bytes of task specifications", SwarmLimit.taskBytes.maximum,
+                "bytes of task specifications", SwarmLimit.taskBytes.maximum, total: usage.taskBytes(nodes: nodes),
                 stored: { store.usage.bytesPerTask(of: $0.id) * (1 + slots(of: $0.spec)) },
                 { ServiceUsage($0, in: store).bytesPerTask * (1 + slots(of: $0.spec)) }),
             volumeViolation(of: changes),
-            check("published ports", SwarmLimit.ports.maximum) { $0.spec.endpointSpec?.ports?.count ?? 0 },
-            check("ports in the automatic range", SwarmLimit.dynamicPorts.maximum) { service in
+            check("published ports", SwarmLimit.ports.maximum, total: usage.ports) {
+                $0.spec.endpointSpec?.ports?.count ?? 0
+            },
+            check("ports in the automatic range", SwarmLimit.dynamicPorts.maximum, total: usage.ports) { service in
                 (service.spec.endpointSpec?.ports ?? []).count {
                     $0.isDynamic || PortConfig.dynamicRange.contains($0.publishedPort ?? 0)
                 }
@@ -79,10 +90,11 @@ struct PoolCheck {
     private func volumeViolation(of changes: [Change]) -> Violation? {
         var added: Set<String> = []
         for (_, service) in changes { addUntracked(VolumeMount.all(of: service), of: service, to: &added) }
-        guard !added.isEmpty else { return nil }
+        guard !added.isEmpty, !PoolShare.isAmple(TrackedVolume.maximumCount, for: mostVolumes + added.count) else {
+            return nil
+        }
         var expected: Set<String> = []
-        store.services.forEach { service in
-            guard isOwn(service.spec.labels) else { return }
+        for service in store.services(with: .stack(stack ?? "")) {
             addUntracked(store.volumes.mounts(of: service.id), of: service, to: &expected)
         }
         // An incomplete set may lack what the stack deploys again. Then only a larger number is growth.
@@ -93,6 +105,13 @@ struct PoolCheck {
         share.count(expected.count, isOwn: true)
         for volume in store.volumes.all { share.count(1, isOwn: volume.stack == stack) }
         return share.violation(adding: growth, to: stack)
+    }
+
+    /// At least the records that the swarm has, and those that its services have yet to get.
+    private var mostVolumes: Int {
+        store.services(with: .irregularSize).reduce(store.volumes.count + store.lookups.catalog.mountCount) {
+            $0 + ($1.spec.taskTemplate.containerSpec?.mounts?.count ?? 0) * (1 + slots(of: $1.spec))
+        }
     }
 
     private func trackableNames(of service: Service) -> Int {
@@ -128,6 +147,8 @@ struct PoolCheck {
         }
         let growth = growth(of: changes, demand)
         guard growth > 0, let capacity = AddressUsage.capacity(of: network) else { return nil }
+        let planned: Int = store.services(with: .stack(stack ?? "")).reduce(growth) { $0 + demand($1) }
+        guard !PoolShare.isAmple(capacity, for: store.memberCount(ofNetwork: network.id) + planned) else { return nil }
         var share = PoolShare(of: "addresses on network \(quoted(network.spec.name))", capacity: capacity)
         // Tasks that are stopping have addresses too, also after the removal of their service.
         var held: [ObjectID: Int] = [:]

@@ -13,6 +13,9 @@ struct PoolShare {
 
     mutating func count(_ amount: Int, isOwn: Bool) { if isOwn { own += amount } else { others += amount } }
 
+    /// Whether no stack can be above its share while all of them hold at most `total` together.
+    static func isAmple(_ capacity: Int, for total: Int) -> Bool { total <= capacity / 2 }
+
     /// A stack that is above its share keeps what it has.
     func violation(adding growth: Int, to stack: String?) -> Violation? {
         let share = (max(0, capacity - others) + 1) / 2

@@ -14,7 +14,7 @@ enum PortOwnership {
         let wanted = ports(spec.endpointSpec?.ports)
         guard !wanted.isEmpty else { return [] }
         var holders: [Port: [String?]] = [:]
-        store.services.forEach { service in
+        for service in store.services(nearPorts: wanted.map(\.number)) {
             for port in ports(service.spec.endpointSpec?.ports) + ports(service.endpoint.ports) {
                 holders[port, default: []].append(stackName(in: service.spec.labels))
             }

@@ -19,7 +19,7 @@ struct PortConflict {
     private let port: PortConfig
     private let service: Service
 
-    /// Finds the first conflict, in time linear in the number of ports in the swarm.
+    /// Finds the first conflict.
     static func first(among requested: [PortConfig], in store: ObjectStore, excluding id: ObjectID?) -> PortConflict? {
         var positions: [Key: Int] = [:]
         for (position, port) in requested.enumerated() {
@@ -27,8 +27,7 @@ struct PortConflict {
         }
         guard !positions.isEmpty else { return nil }
         var first: PortConflict?
-        store.services.forEach { service in
-            guard service.id != id else { return }
+        for service in store.services(nearPorts: positions.keys.map(\.number)) where service.id != id {
             for port in [service.spec.endpointSpec?.ports ?? [], service.endpoint.ports ?? []].joined() {
                 // Two host-mode ports conflict only on one node, which the scheduler avoids.
                 guard let position = Key(port).flatMap({ positions[$0] }),

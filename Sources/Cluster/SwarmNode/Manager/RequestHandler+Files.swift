@@ -30,10 +30,7 @@ extension RequestHandler {
             return Outcome(actions: [.update(.secret(secret))], response: .done)
         case .removeSecret(let id):
             guard let secret = store.secrets[id] else { throw notFound("secret", id) }
-            let users = store.services.sorted.filter { service in
-                service.containerSpecs.contains { $0.secrets?.contains { $0.secretID == id } == true }
-            }
-            try refuse(removing: "secret", secret.spec.name, usedBy: users)
+            try refuse(removing: "secret", secret.spec.name, usedBy: store.services(with: .file(id)))
             return Outcome(actions: [.remove(.secret, id)], response: .done)
         default: throw SwarmError(.internal, "not a secret request")
         }
@@ -62,10 +59,7 @@ extension RequestHandler {
             return Outcome(actions: [.update(.config(config))], response: .done)
         case .removeConfig(let id):
             guard let config = store.configs[id] else { throw notFound("config", id) }
-            let users = store.services.sorted.filter { service in
-                service.containerSpecs.contains { $0.configs?.contains { $0.configID == id } == true }
-            }
-            try refuse(removing: "config", config.spec.name, usedBy: users)
+            try refuse(removing: "config", config.spec.name, usedBy: store.services(with: .file(id)))
             return Outcome(actions: [.remove(.config, id)], response: .done)
         default: throw SwarmError(.internal, "not a config request")
         }
@@ -78,12 +72,5 @@ extension RequestHandler {
         let names = (own.sorted() + hidden).joined(separator: ", ")
         let noun = users.count > 1 ? "services" : "service"
         throw Self.rpc(.invalidArgument, "\(kind) '\(name)' is in use by the following \(noun): \(names)")
-    }
-}
-
-extension Service {
-    /// What new tasks are made from. During a canary, that includes the stable version.
-    fileprivate var containerSpecs: [ContainerSpec] {
-        [spec, stableSpec].compactMap { $0?.taskTemplate.containerSpec }
     }
 }

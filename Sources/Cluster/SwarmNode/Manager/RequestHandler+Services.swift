@@ -187,7 +187,7 @@ extension RequestHandler {
         }
         let ports = spec.endpointSpec?.ports ?? []
         if ports.contains(where: { ($0.publishMode ?? "ingress") == "ingress" }),
-            !store.networks.sorted.contains(where: { $0.spec.ingress == true })
+            store.ingressNetwork == nil
         {
             throw Self.rpc(
                 .failedPrecondition, "service needs ingress network, but no ingress network is present")

@@ -261,7 +261,7 @@ package struct RequestHandler {
 
     private func removeNetwork(_ id: ObjectID) throws(SwarmError) -> Outcome {
         guard let network = store.networks[id] else { throw notFound("network", id) }
-        for service in store.services.sorted {
+        for service in network.spec.ingress == true ? store.services.sorted : store.services(onNetwork: id) {
             if network.spec.ingress == true && service.usesIngress {
                 let text = "ingress network cannot be removed because service \(service.id) depends on it"
                 throw Self.rpc(.failedPrecondition, text)
@@ -271,8 +271,7 @@ package struct RequestHandler {
                 throw Self.rpc(.failedPrecondition, "network \(id) is in use by \(user)")
             }
         }
-        for task in store.tasks.sorted where !task.status.state.isTerminal {
-            guard task.networksAttachments?.contains(where: { $0.network.id == id }) == true else { continue }
+        if let task = store.tasks(onNetwork: id).first(where: { !$0.status.state.isTerminal }) {
             let user = shown("task", task.id, task.serviceLabels)
             throw Self.rpc(.failedPrecondition, "network \(id) is in use by \(user)")
         }
