@@ -81,7 +81,7 @@ extension Workspace {
         let taken: Set<SlotKey> = Set(staying.map { SlotKey($0, isGlobal: service.spec.isGlobal) })
         let stable: [SlotKey: Slot] = staying.count < needed ? slots(of: service) : [:]
         // A canary runs beside the active task, so it can only be a standby.
-        let ports: RequiredPorts? = stable.isEmpty ? nil : RequiredPorts(of: service, in: store)
+        let ports: RequiredPorts? = stable.isEmpty ? nil : RequiredPorts(of: service, for: stable.values, in: store)
         let standbyPorts: [TaskPort] = Array(Set(stable.values.flatMap { ports?.standbyPorts(of: $0) ?? [] }))
         for key in places.filter({ !taken.contains($0) && isOpen($0) }).prefix(max(0, needed - staying.count)) {
             guard !draft.isFull else { break }
@@ -158,7 +158,7 @@ extension Workspace {
             if task.isCanary == true, !task.isCurrent { deadline.note(replaced: task) }
         }
         let obstacle: String = "no active node satisfies its placement"
-        return deadline.expiry(waitingFor: waiting, obstacle: obstacle)
+        return deadline.expiry(waitingFor: waiting, among: store.tasks(ofService: service.id), obstacle: obstacle)
     }
 }
 

@@ -10,10 +10,7 @@ extension Workspace {
     /// - Returns: the service as it is then; nil when it must wait for the next plan.
     mutating func redated(_ service: Service) -> Service? {
         let now = self.now
-        var ahead: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { task in
-            if task.isDated(after: now) { ahead.append(task) }
-        }
+        var ahead: [SwarmTask] = awakeSlots(of: service).tasks.filter { $0.isDated(after: now) }
         ahead.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         let count = ahead.count
         // A nanosecond apart, what came first still does.

@@ -1,4 +1,5 @@
 import Allocation
+import HashTreeCollections
 import Scheduling
 import Store
 import SwarmCore
@@ -9,7 +10,7 @@ extension Workspace {
     /// Starts what a job still lacks and replaces what failed, as its restart policy says.
     mutating func reconcileJob(_ service: Service) {
         let iteration = service.jobStatus?.jobIteration
-        for task in store.tasks(ofService: service.id)
+        for task in awakeSlots(of: service).tasks.sorted(by: { $0.id < $1.id })
         where task.isCurrent && (task.jobIteration != iteration || runsAgainElsewhere(task, of: service)) {
             // Also of what has ended: only then it becomes history, which is cut.
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
@@ -29,10 +30,12 @@ extension Workspace {
         }
         let wanted = isGlobal ? nodes.count : slotCount(of: service, requested: service.spec.totalCompletions)
         var room = isGlobal ? wanted : Int(clamping: service.spec.maxConcurrent) - active
+        let done = memory[service.id]?.resting ?? [:]
         for index in 0..<wanted {
             guard room > 0 else { break }
             guard !draft.isFull else { return revisit(at: now) }
             let key = isGlobal ? SlotKey.node(nodes[index].id) : .number(index)
+            guard done[key] == nil else { continue }
             let slot = all[key] ?? Slot(key: key, tasks: [])
             let isOpen = slot.current.contains { !$0.isStopped }
             guard !isOpen, !slot.tasks.contains(where: { $0.status.state == .complete }) else { continue }
@@ -138,7 +141,7 @@ extension Workspace {
         if attempts > 0 { limit = Int64(clamping: min(attempts, Reconciler.restartsRememberedMax)) + 1 }
         // An update counts its attempts, and finds the version that it replaces, in the slot's history.
         if service.updateStatus?.isInProgress == true { limit = max(limit, Int64(UpdatedSlot.maximumAttempts) + 2) }
-        for (_, slot) in slots(of: service) {
+        for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
             for task in surplus(in: slot, of: service, limit: Int(limit)) {
                 if let expiry = Redirection.expiry(of: task, at: now) {
                     revisit(at: expiry)

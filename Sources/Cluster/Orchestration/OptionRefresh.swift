@@ -10,9 +10,9 @@ extension Workspace {
         let options = service.spec.options
         let edgePorts: [TaskPort]? = RouteLabels.ports(of: service.spec)
         var refreshed: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { task in
+        for task in awakeSlots(of: service).tasks {
             // A task that was rejected while it was prepared still waits for its restart delay.
-            guard !task.isStopped || task.desiredState == .ready else { return }
+            guard !task.isStopped || task.desiredState == .ready else { continue }
             var rows = task.options.differingRows(from: options).filter { !$0.replacesTasks }
             var hasNewPorts: Bool = task.edgePorts != edgePorts
             // A probe that comes with a new version may fail on the old one, which must serve until it is replaced.
@@ -20,7 +20,7 @@ extension Workspace {
                 rows.removeAll { $0.scope == .version }
                 hasNewPorts = false
             }
-            guard !rows.isEmpty || hasNewPorts || task.imposedRules != service.imposedRules else { return }
+            guard !rows.isEmpty || hasNewPorts || task.imposedRules != service.imposedRules else { continue }
             var (copy, labels) = (task, task.serviceLabels ?? [:])
             for row in rows { labels[row.label] = service.spec.labels?[row.label] }
             (copy.serviceLabels, copy.imposedRules) = (labels, service.imposedRules)

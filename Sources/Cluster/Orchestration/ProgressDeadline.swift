@@ -11,8 +11,8 @@ struct ProgressDeadline {
 
     private let service: Service
     private let store: ObjectStore
-    private var lastProgress: Timestamp
-    private var longestStop: Duration = .zero
+    private(set) var lastProgress: Timestamp
+    private(set) var longestStop: Duration = .zero
 
     init(of service: Service, in store: ObjectStore, since start: Timestamp) {
         (self.service, self.store, lastProgress) = (service, store, start)
@@ -29,6 +29,11 @@ struct ProgressDeadline {
         for case let moment? in moments { lastProgress = max(lastProgress, moment) }
     }
 
+    mutating func note(_ slot: UpdatedSlot, delay: Duration) {
+        if let task = slot.task { note(new: task, delay: delay) }
+        for task in slot.outdated where !task.isCurrent { note(replaced: task) }
+    }
+
     /// The time in which a replaced task drains and stops does not count.
     mutating func note(replaced task: SwarmTask) {
         if task.isStopped {
@@ -40,15 +45,17 @@ struct ProgressDeadline {
 
     /// When the update fails if these tasks still wait, and why. Without tasks, it waits for `obstacle`.
     ///
-    /// Returns nil if the service has no deadline.
-    func expiry(waitingFor tasks: [SwarmTask], obstacle: String? = nil) -> (time: Timestamp, reason: String)? {
+    /// `others` includes the tasks of their slots. Returns nil if the service has no deadline.
+    func expiry(
+        waitingFor tasks: [SwarmTask], among others: [SwarmTask], obstacle: String? = nil
+    ) -> (time: Timestamp, reason: String)? {
         // A move takes as long as its data needs, and has limits of its own.
         guard var limit = service.spec.options.updateDeadline, !tasks.contains(where: { $0.volumeWait == .arriving })
         else { return nil }
         // A prepared standby may wait for one of the others.
         let first: SwarmTask? = tasks.first { !$0.isStandby || $0.status.state != .ready } ?? tasks.first
         var reason: String = first.map { "task \($0.displayName) \(blocker(of: $0))" } ?? obstacle ?? ""
-        if !tasks.isEmpty, tasks.allSatisfy(isSelfBlocked) {
+        if !tasks.isEmpty, tasks.allSatisfy({ isSelfBlocked($0, among: others) }) {
             if service.spec.labels?[ServiceOptionTable.prefix + "update.deadline"] == nil {
                 limit = Self.selfBlockedLimit
             }
@@ -106,21 +113,18 @@ struct ProgressDeadline {
     }
 
     /// Whether the scheduler rejects the task for a host port or a place that a task of its own slot holds.
-    private func isSelfBlocked(_ task: SwarmTask) -> Bool {
+    private func isSelfBlocked(_ task: SwarmTask, among others: [SwarmTask]) -> Bool {
         guard task.status.state == .pending, !task.isStandby else { return false }
         if task.lacksRoomBesidePredecessor { return true }
         let needsPort: Bool = task.status.reason == .hostPortInUse
         let needsPlace: Bool = task.status.reason == .maxReplicas
         guard needsPort || needsPlace else { return false }
         let isGlobal: Bool = service.spec.isGlobal
-        var isBlocked: Bool = false
-        store.forEachTask(ofService: service.id) { other in
-            guard other.id != task.id, other.isCurrent, other.status.state == .running,
-                SlotKey(other, isGlobal: isGlobal) == SlotKey(task, isGlobal: isGlobal)
-            else { return }
-            if needsPlace || !other.hostModePorts.isEmpty { isBlocked = true }
+        return others.contains { other in
+            other.id != task.id && other.isCurrent && other.status.state == .running
+                && SlotKey(other, isGlobal: isGlobal) == SlotKey(task, isGlobal: isGlobal)
+                && (needsPlace || !other.hostModePorts.isEmpty)
         }
-        return isBlocked
     }
 
     private static func shortened(_ text: String) -> String {

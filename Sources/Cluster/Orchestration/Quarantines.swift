@@ -31,7 +31,7 @@ extension Workspace {
         guard !service.spec.isSidecar else { return true }
         let wanted = service.quarantine?.inherited
         var changed: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { task in
+        for task in awakeSlots(of: service).tasks {
             let hasOwn = task.quarantine != nil && task.quarantine?.isInherited != true
             if task.quarantine != wanted, !task.isStopped, !hasOwn { changed.append(task) }
         }

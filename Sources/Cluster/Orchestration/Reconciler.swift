@@ -1,4 +1,5 @@
 import Admission
+import HashTreeCollections
 package import Store
 package import SwarmCore
 import SwarmModel
@@ -21,6 +22,9 @@ package enum Reconciler {
         _ draft: inout StoreDraft, at now: Timestamp, using generator: inout some RandomNumberGenerator
     ) -> Timestamp? {
         var work = Workspace(draft: draft, now: now, generator: generator)
+        work.memory = draft.store.settled.slots as? SlotMemory ?? SlotMemory()
+        work.memory.catchUp(with: draft.store)
+        work.draft.noticeNodes()
         work.advanceVolumeOperations()
         work.giveUpLostTasks()
         work.findWhatNoLongerFits()
@@ -37,7 +41,10 @@ package enum Reconciler {
         }
         work.recordHandOvers()
         if let next = work.store.nextRevisit { work.revisit(at: next) }
-        if !work.draft.isFull { work.draft.settleNodes() }
+        // A task that no longer fits may have to wait for its turn to stop.
+        let crowded: [ObjectID] = work.unfit.compactMap { work.store.tasks[$0]?.nodeID }
+        if !work.draft.isFull { work.draft.settleNodes(except: crowded) }
+        work.draft.remember(slots: work.memory)
         work.reap()
         (draft, generator) = (work.draft, work.generator)
         return work.revisitAt
@@ -54,6 +61,9 @@ extension Workspace {
         if service.spec.isOneOff || service.imposedRules != stored.imposedRules { draft.put(.service(service)) }
         begin(service)
         awaitsOtherService = service.spec.isOneOff
+        let now = now
+        wakeSlots(of: service) { $0.due(at: now) }
+        var watchesNodes = true
         let revisit = collectingRevisit { work in
             if !service.spec.isJob { work.resumeTasks(of: service.forSlots) }
             work.assignRoles(of: service)
@@ -61,13 +71,18 @@ extension Workspace {
                 work.refreshQuarantine(of: service), work.refreshSidecarNeeds(of: service),
                 let redated = work.redated(service), let dated = work.recordingSlotNodes(of: redated)
             else { return work.revisit(at: work.now) }
+            defer {
+                if !work.draft.isFull, work.store.services[stored.id] == stored {
+                    watchesNodes = work.restSlots(of: stored)
+                }
+            }
             guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
             if service.spec.isOneOff { work.removeIfExpired(dated) }
         }
         if draft.changes == before, !draft.isFull, !awaitsOtherService {
-            draft.settle(service.id, until: revisit)
+            draft.settle(service.id, until: revisit, watchesNodes: watchesNodes)
         } else {
             draft.unsettle(service.id)
         }
@@ -163,7 +178,7 @@ extension Workspace {
 
     /// Lets prepared tasks start once their delay is over and the tasks before them have stopped.
     mutating func promote(_ service: Service, to state: TaskState) {
-        for slot in slots(of: service).values where !awaitsPartner(slot.key) {
+        for (key, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) where !awaitsPartner(key) {
             for task in slot.tasks where task.desiredState == .ready && !task.isStopped && !task.isStandby {
                 let start = max(task.startAfter ?? .zero, .zero)
                 if start > now {
@@ -182,19 +197,20 @@ extension Workspace {
 
     /// Brings the number of a replicated service's slots to what is asked for.
     mutating func scale(_ service: Service) {
-        let all = slots(of: service)
-        let filled = all.values.filter {
-            !$0.current.isEmpty || RestartDecision.isRetired($0, spec: service.spec)
-        }
+        let count = slots(of: service).values.count { $0.isFilled(under: service.spec) }
+            + (memory[service.id]?.filledCount ?? 0)
         let wanted = Int(clamping: service.spec.replicas)
         let allowed = slotCount(of: service, requested: service.spec.replicas)
-        if filled.count < allowed {
-            for number in service.freeSlotNumbers(allowed - filled.count, taken: Set(filled.map(\.key))) {
+        if count > wanted { wakeSlots(of: service) }
+        let filled = slots(of: service).values.filter { $0.isFilled(under: service.spec) }
+        if count < allowed {
+            let resting = memory[service.id]?.resting.compactMap { $0.value.isFilled ? $0.key : nil } ?? []
+            for number in service.freeSlotNumbers(allowed - count, taken: Set(filled.map(\.key) + resting)) {
                 guard !draft.isFull else { return revisit(at: now) }
                 createTask(of: service, in: .number(number), desired: .ready)
             }
         }
-        guard filled.count > wanted else { return }
+        guard count > wanted else { return }
         let single = store.volumes.mounts(of: service.id).first { $0.hasOneSlot && $0.isWritable && !$0.isPerSlot }
         let dataNode = single.flatMap { store.volumes[$0.name(inSlot: 1)]?.node }
         let leaving = ScaleDown(service: service, nodes: store.nodes, dataNode: dataNode).victims(among: filled)
@@ -216,13 +232,11 @@ extension Workspace {
     /// Gives each eligible node its task of a global service.
     mutating func fillNodes(_ service: Service) {
         let all = slots(of: service)
-        for node in store.nodes.sorted where node.mayKeepTasks && node.spec.availability == "active" {
-            guard node.satisfies(service.spec.taskTemplate.placement) else { continue }
-            if let slot = all[.node(node.id)] {
-                guard slot.current.isEmpty, !RestartDecision.isRetired(slot, spec: service.spec) else {
-                    continue
-                }
-            }
+        for case .node(let id) in memory[service.id]?.awake.sorted() ?? [] {
+            guard let node = store.nodes[id], node.mayKeepTasks, node.spec.availability == "active",
+                all[.node(id)]?.isFilled(under: service.spec) != true,
+                node.satisfies(service.spec.taskTemplate.placement)
+            else { continue }
             guard !draft.isFull else { return revisit(at: now) }
             createTask(of: service, in: .node(node.id), desired: .ready)
         }

@@ -1,4 +1,5 @@
 import Allocation
+import HashTreeCollections
 import Store
 import SwarmCore
 import SwarmModel
@@ -16,6 +17,13 @@ extension Workspace {
         let started = isActive || status?.isPaused == true ? status?.startedAt ?? now : now
         let isRollback = status?.isRollback == true
         let config = service.rolloutConfig
+        let keepsRoom = isActive && !service.startsFirst && UnplacedSlot.mayBeAwaited(in: service, of: store)
+        if keepsRoom {
+            wakeSlots(of: service)
+        } else if isActive {
+            let batchSize = Int(clamping: config.parallelism)
+            wakeSlots(of: service) { UpdateStanding.sample(of: $0.resting, batchSize: batchSize) }
+        }
         let all = updatedSlots(of: service, since: started)
         // What a global service has on a paused node stays as it is: a successor would wait there.
         let movable = all.filter(isMovable)
@@ -35,6 +43,8 @@ extension Workspace {
         // A slot that had no node before does not decide the update, once the new version was seen to serve.
         let isProven = movable.contains { $0.task?.isRoutedEverywhere == true }
         if open.isEmpty && busy.allSatisfy({ isProven && $0.isStillPending }) && !isWatching(movable, config) {
+            // The end of an update counts and names slots.
+            if wakeSlots(of: service) { return updateProgress(service) }
             if let held { return pauseUpdate(of: service, for: held) }
             if service.spec.options.hasPrimaryProbe, outdated.isEmpty, all.contains(where: \.slot.isRunning),
                 !all.contains(where: { $0.slot.live.contains { $0.role == .primary } })
@@ -51,12 +61,7 @@ extension Workspace {
         let needsRepair = open.contains { !$0.isBeingReplaced && isOut($0) }
         let taken = busy.count { takesTurn($0, needsRepair: needsRepair) }
         let room = config.parallelism == 0 ? open.count : max(0, Int(clamping: config.parallelism) - taken)
-        // A task of the abandoned version that has not started must not start while it waits for its turn.
-        func isUrgent(_ slot: Slot) -> Bool {
-            isRollback && !slot.current.isEmpty && slot.current.allSatisfy { $0.status.state < .starting }
-        }
         var obstacle: String?
-        let keepsRoom = !service.startsFirst && UnplacedSlot.mayBeAwaited(in: service, of: store)
         let free = open.filter { slot in
             guard !slot.isBeingReplaced else { return false }
             // A task on a node that new constraints exclude has no successor there to wait in its place.
@@ -66,11 +71,11 @@ extension Workspace {
             obstacle = waitOfStop(of: task)
             return false
         }
-        let urgent: [Slot] = free.filter(isUrgent)
+        let urgent: [Slot] = free.filter { isUrgent($0, in: service) }
         // Standbys go before the active task, so that its ports pass to the new version.
-        let ports: RequiredPorts? = room > 0 || !urgent.isEmpty ? RequiredPorts(of: service, in: store) : nil
+        let ports = room > 0 || !urgent.isEmpty ? RequiredPorts(of: service, for: free, in: store) : nil
         func holdsPorts(_ slot: Slot) -> Bool { ports?.standbyPorts(of: slot).isEmpty != false }
-        let rest: [Slot] = free.filter { !isUrgent($0) }
+        let rest: [Slot] = free.filter { !isUrgent($0, in: service) }
         let others: [Slot] = rest.filter { !holdsPorts($0) } + rest.filter(holdsPorts)
         // The others may wait for a pending slot, and their successors must not take its room.
         let takesTurns = service.spec.options.takesTurns
@@ -82,6 +87,39 @@ extension Workspace {
         obstacle = replace(batch, of: &service, startFirst: service.startsFirst, ports: ports) ?? obstacle
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
+    }
+
+    /// Nil if the update has to read the slot in each plan.
+    mutating func standing(of updated: UpdatedSlot, in service: Service) -> UpdateStanding? {
+        let (slot, config) = (updated.slot, service.rolloutConfig)
+        guard config.action == "continue" || !hasFailed(updated, config), updated.endOfDelay(config) ?? .zero <= now
+        else { return nil }
+        var stage: UpdateStanding.Stage = .over
+        if needsReplacement(updated, of: service), !updated.isGivenUp {
+            guard config.parallelism > 0, !isUrgent(slot, in: service), !isExcluded(slot, by: service) else {
+                return nil
+            }
+            stage = .outdated(
+                isIdle: isIdle(slot), isOut: isOut(slot), goesLast: goesLast(slot),
+                closedPorts: RequiredPorts.Closed(in: slot))
+        } else if updated.isWaiting, let task = updated.task {
+            stage = .waiting(
+                task.status.state, takesTurn: takesTurn(updated, needsRepair: false),
+                isStillPending: updated.isStillPending)
+        }
+        var deadline = ProgressDeadline(of: service, in: store, since: .zero)
+        deadline.note(updated, delay: config.effectiveDelay)
+        let kind = UpdateStanding.Kind(
+            stage: stage, hasServingSuccessor: updated.task?.isRoutedEverywhere == true,
+            longestStop: deadline.longestStop)
+        return UpdateStanding(
+            kind: kind, lastProgress: deadline.lastProgress, endOfMonitoring: updated.endOfMonitoring(config))
+    }
+
+    /// A task of the abandoned version that has not started must not start while it waits for its turn.
+    private func isUrgent(_ slot: Slot, in service: Service) -> Bool {
+        service.updateStatus?.isRollback == true && !slot.current.isEmpty
+            && slot.current.allSatisfy { $0.status.state < .starting }
     }
 
     /// Whether a busy slot counts against the parallelism. One that waits for other slots gives its turn to them.
@@ -267,30 +305,32 @@ extension Workspace {
         }
     }
 
+    /// What the restart policy made after the update's own task is not judged.
+    private func hasFailed(_ slot: UpdatedSlot, _ config: UpdateConfig) -> Bool {
+        guard let task = slot.attempts.first else { return false }
+        if let end = failedSidecar(of: task)?.status.timestamp,
+            end - (task.runningSince ?? end) <= config.effectiveMonitor
+        {
+            return true
+        }
+        // It has never been reachable, however long it ran.
+        if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
+        let hasFailed = [.failed, .rejected].contains(task.status.state) && !task.status.isNodeUnsuitable
+        let hasQuit =
+            task.status.state == .complete
+            && hasReplacedRunningTask(task, in: slot, monitor: config.effectiveMonitor)
+        guard hasFailed || hasQuit else { return false }
+        guard let since = task.runningSince else { return true }
+        return task.status.timestamp - since <= config.effectiveMonitor
+    }
+
     /// Counts tasks that failed within the monitoring time and acts as the failure action says.
     private mutating func giveUpOnFailures(
         _ renewed: [UpdatedSlot], _ service: inout Service, _ config: UpdateConfig, isRollback: Bool
     ) -> Bool {
-        // What the restart policy made after the update's own task is not judged.
-        let failed = renewed.filter { slot in
-            guard let task = slot.attempts.first else { return false }
-            if let end = failedSidecar(of: task)?.status.timestamp,
-                end - (task.runningSince ?? end) <= config.effectiveMonitor
-            {
-                return true
-            }
-            // It has never been reachable, however long it ran.
-            if [.complete, .failed].contains(task.status.state), task.lacksRequiredPorts { return true }
-            let hasFailed = [.failed, .rejected].contains(task.status.state) && !task.status.isNodeUnsuitable
-            let hasQuit =
-                task.status.state == .complete
-                && hasReplacedRunningTask(task, in: slot, monitor: config.effectiveMonitor)
-            guard hasFailed || hasQuit else { return false }
-            guard let since = task.runningSince else { return true }
-            return task.status.timestamp - since <= config.effectiveMonitor
-        }.compactMap(\.attempts.first)
+        let failed = renewed.filter { hasFailed($0, config) }.compactMap(\.attempts.first)
         guard !failed.isEmpty, config.action != "continue" else { return false }
-        let total = max(slots(of: service).count, 1)
+        let total = max(slots(of: service).count + (memory[service.id]?.resting.count ?? 0), 1)
         guard Double(failed.count) / Double(total) > config.maxFailureRatio else { return false }
         let reason =
             failedSidecar(of: failed[0]).map { "task \($0.id), the sidecar \($0.displayName)" }

@@ -29,6 +29,8 @@ struct Slot {
     var newest: SwarmTask? { tasks.last }
     var isRunning: Bool { tasks.contains { $0.isCurrent && $0.status.state == .running } }
 
+    func isFilled(under spec: ServiceSpec) -> Bool { !current.isEmpty || RestartDecision.isRetired(self, spec: spec) }
+
     /// A service's tasks by place; removed ones are left out.
     static func group(_ tasks: [SwarmTask], isGlobal: Bool) -> [SlotKey: Slot] {
         var slots: [SlotKey: Slot] = [:]

@@ -10,9 +10,13 @@ extension Workspace {
     mutating func enforceDeadline(
         of service: Service, _ slots: [UpdatedSlot], _ config: UpdateConfig, obstacle: String?
     ) -> Bool {
-        let waiting: [UpdatedSlot] = slots.filter(\.isWaiting)
+        var waiting: [UpdatedSlot] = slots.filter(\.isWaiting)
         guard !waiting.isEmpty || obstacle != nil, let reason = missedDeadline(of: service, slots, config, obstacle)
         else { return false }
+        if wakeSlots(of: service) {
+            waiting = updatedSlots(of: service, since: service.updateStatus?.startedAt ?? now)
+                .filter { isMovable($0) && $0.isWaiting }
+        }
         var service: Service = service
         let isRollback: Bool = service.updateStatus?.isRollback == true
         if config.action == "rollback", !isRollback, service.previousSpec != nil {
@@ -67,12 +71,9 @@ extension Workspace {
     ) -> (time: Timestamp, reason: String)? {
         let start: Timestamp = max(service.updateStatus?.startedAt ?? now, service.canary?.enteredAt ?? .zero)
         var deadline: ProgressDeadline = ProgressDeadline(of: service, in: store, since: start)
-        for slot in slots {
-            if let task = slot.task { deadline.note(new: task, delay: config.effectiveDelay) }
-            for task in slot.outdated where !task.isCurrent { deadline.note(replaced: task) }
-        }
+        for slot in slots { deadline.note(slot, delay: config.effectiveDelay) }
         let waiting: [SwarmTask] = slots.filter(\.isWaiting).compactMap(\.task)
-        return deadline.expiry(waitingFor: waiting, obstacle: obstacle)
+        return deadline.expiry(waitingFor: waiting, among: slots.flatMap(\.slot.live), obstacle: obstacle)
     }
 
     /// Stops waiting for a slot's new task. If the old task still runs, the new one is cancelled.

@@ -1,4 +1,5 @@
 import Admission
+import HashTreeCollections
 import Scheduling
 import Store
 import SwarmCore
@@ -13,7 +14,9 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// Tasks for which their nodes no longer offer enough.
     private(set) var unfit: Set<ObjectID> = []
     /// The slots that were asked for last.
-    private var known: (service: ObjectID, changes: Int, slots: [SlotKey: Slot], canaries: [SwarmTask])?
+    private var known: (service: ObjectID, changes: Int, slots: AwakeSlots)?
+    /// Empty outside a plan, so that all slots are awake.
+    var memory = SlotMemory()
     /// The current service's endpoint and its task copy, which takes long to compute for thousands of ports.
     private var endpoint = (spec: EndpointSpec(), taskCopy: EndpointSpec())
     /// The current service waits for an address or for storage, which another service may free.
@@ -58,7 +61,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     mutating func begin(_ service: Service) {
         endpoint = (service.spec.endpointSpec ?? EndpointSpec(), taskEndpoint(of: service))
         awaitsOtherService = false
-        volumeNodes = VolumeNodes(of: service, in: store)
+        let slots: ServiceSlots? = knownSlots(of: service)
+        volumeNodes = VolumeNodes(of: service, slots, in: store)
     }
 
     func taskEndpoint(of service: Service) -> EndpointSpec {
@@ -131,25 +135,41 @@ struct Workspace<Generator: RandomNumberGenerator> {
         draft.put(.task(task))
     }
 
-    /// A service's tasks by place, as the draft has them; made anew only when it has changed since the last time.
-    mutating func slots(of service: Service) -> [SlotKey: Slot] {
-        if let known, known.service == service.id, known.changes == draft.changes { return known.slots }
-        var (tasks, canaries): ([SwarmTask], [SwarmTask]) = ([], [])
-        store.forEachTask(ofService: service.id) { task in
-            if let partner = task.partnerID, store.tasks[partner]?.takesSidecars != true { return }
-            if task.isCanary == true && task.isCurrent { canaries.append(task) } else { tasks.append(task) }
-        }
-        let slots = Slot.group(tasks, isGlobal: service.spec.isGlobal)
-        canaries.sort { ($0.createdAt, $0.slot ?? 0, $0.id) < ($1.createdAt, $1.slot ?? 0, $1.id) }
-        known = (service.id, draft.changes, slots, canaries)
-        return slots
+    /// What is known of a service's slots, as the draft has them.
+    mutating func knownSlots(of service: Service) -> ServiceSlots? {
+        let store: ObjectStore = store
+        memory.catchUp(with: store)
+        memory.open(store.services[service.id] ?? service, in: store)
+        return memory[service.id]
     }
 
-    /// The canary tasks that are meant to run, oldest first. ``slots(of:)`` leaves them out.
-    mutating func canaries(of service: Service) -> [SwarmTask] {
-        _ = slots(of: service)
-        return known?.canaries ?? []
+    /// Made anew only when the draft has changed since the last time.
+    mutating func awakeSlots(of service: Service) -> AwakeSlots {
+        if let known, known.service == service.id, known.changes == draft.changes { return known.slots }
+        let all: ServiceSlots? = knownSlots(of: service)
+        let awake = AwakeSlots(all?.awake ?? [], of: all, in: store)
+        memory.tasksRead += awake.tasks.count
+        known = (service.id, draft.changes, awake)
+        return awake
     }
+
+    mutating func forgetAwakeSlots() { known = nil }
+
+    /// Wakes the resting slots that `choose` names, or all. Returns whether there were any.
+    @discardableResult mutating func wakeSlots(
+        of service: Service, _ choose: (ServiceSlots) -> [SlotKey] = { Array($0.resting.keys) }
+    ) -> Bool {
+        let keys: [SlotKey] = knownSlots(of: service).map(choose) ?? []
+        for key in keys { memory[service.id]?.wake(key) }
+        if !keys.isEmpty { known = nil }
+        return !keys.isEmpty
+    }
+
+    /// A service's tasks by place, without the slots that are at rest.
+    mutating func slots(of service: Service) -> [SlotKey: Slot] { awakeSlots(of: service).slots }
+
+    /// The canary tasks that are meant to run, oldest first. ``slots(of:)`` leaves them out.
+    mutating func canaries(of service: Service) -> [SwarmTask] { awakeSlots(of: service).canaries }
 
     /// Whether a task's node is gone, has been silent for too long or is draining, so that the task must go.
     func mustLeaveNode(_ task: SwarmTask) -> Bool {
@@ -168,11 +188,10 @@ struct Workspace<Generator: RandomNumberGenerator> {
 
     /// Looks at what nodes offer once after they change: reservations are kept, what was lost goes, newest first.
     mutating func findWhatNoLongerFits() {
-        guard !store.areNodesSettled else { return }
-        store.nodes.forEach { node in
+        for node in store.nodesToCheck {
             let offer = node.description.resources
             // Of a node that has not yet described itself nothing is known.
-            guard node.spec.availability == "active", var nanoCPUs = offer.nanoCPUs else { return }
+            guard node.spec.availability == "active", var nanoCPUs = offer.nanoCPUs else { continue }
             var memory = offer.memoryBytes ?? 0
             var generic = GenericPool(of: node.description)
             var tasks: [SwarmTask] = []
@@ -197,6 +216,11 @@ struct Workspace<Generator: RandomNumberGenerator> {
                 memory -= reserved.memoryBytes ?? 0
                 _ = task.takeGenericResources(from: &generic)
             }
+        }
+        for task in unfit.compactMap({ store.tasks[$0] }) {
+            memory.wakeSlot(of: task)
+            known = nil
+            if let service = task.serviceID { draft.unsettle(service) }
         }
     }
 

@@ -140,14 +140,11 @@ extension ObjectStore {
             } else {
                 downNodes.remove(node.id)
             }
-            guard case .node(let old)? = before, case .node(let new)? = after, old.spec == new.spec,
-                old.status.state == new.status.state, old.status.expiredDelay == new.status.expiredDelay,
-                old.description.matters(like: new.description)
-            else {
-                surroundingsChangedAt = index
-                return
-            }
-        case .network, .cluster: surroundingsChangedAt = index
+            noteLevel(of: node.id, changingTo: after == nil ? nil : node.description.featureLevel)
+        case .network(let network):
+            if network.spec.ingress == true { surroundingsChangedAt = index }
+            for service in servicesByNetwork.unordered(network.id) { noteChange(of: service, at: index) }
+        case .cluster: surroundingsChangedAt = index
         case .secret, .config: usage.replaceFile(before, with: after)
         case .resource(let resource):
             usage.replaceResource(before, with: after)
@@ -158,10 +155,22 @@ extension ObjectStore {
             guard after != nil else { return resourcesByKind.remove(resource.id, under: resource.spec.kind) }
             resourcesByKind.insert(resource.id, under: resource.spec.kind)
             guard resource.id == FeatureUse.kind else { return }
+            surroundingsChangedAt = index
             // A record that cannot be read is from a newer release.
             featureLevelInUse = (try? resource.spec.payload(as: FeatureUse.self).level) ?? FeatureLevel(rawValue: .max)
         case nil: break
         }
+    }
+
+    /// Before the node is written. `level` is nil for one that is removed.
+    private mutating func noteLevel(of node: ObjectID, changingTo level: FeatureLevel?) {
+        guard surroundingsChangedAt != index, nodes[node]?.description.featureLevel != level else { return }
+        var lowest = level
+        nodes.forEach { other in
+            guard other.id != node else { return }
+            lowest = min(lowest ?? other.description.featureLevel, other.description.featureLevel)
+        }
+        if max(lowest ?? .base, featureLevelInUse) != featureLevel { surroundingsChangedAt = index }
     }
 
     /// Most changes of a task leave its service, node and networks as they are.
@@ -263,14 +272,5 @@ extension Service {
     var referencedNetworkIDs: Set<ObjectID> {
         let attachments = (spec.taskTemplate.networks ?? []) + (spec.networks ?? [])
         return Set(attachments.compactMap(\.target) + (endpoint.virtualIPs ?? []).compactMap(\.networkID))
-    }
-}
-
-extension NodeDescription {
-    /// Whether both are the same to tasks: all nodes renew their certificates, and no task cares.
-    fileprivate func matters(like other: NodeDescription) -> Bool {
-        var other = other
-        (other.tlsInfo, other.publishAddresses) = (tlsInfo, publishAddresses)
-        return self == other
     }
 }

@@ -40,8 +40,8 @@ package struct ObjectStore: Sendable {
     var serviceChanges: TreeSet<ServiceChange> {
         get { fields.serviceChanges } _modify { yield &fields.serviceChanges }
     }
-    /// The same of nodes, as far as they matter for tasks, of networks and of the cluster.
-    var surroundingsChangedAt: UInt64 {
+    /// The last change of what all services depend on: the cluster, its feature level, `ingress` and stack policies.
+    package internal(set) var surroundingsChangedAt: UInt64 {
         get { fields.surroundingsChangedAt } _modify { yield &fields.surroundingsChangedAt }
     }
     var tasksByService: MultiIndex { get { fields.tasksByService } _modify { yield &fields.tasksByService } }

@@ -20,8 +20,11 @@ package struct SettledServices: Sendable {
     fileprivate var timed = DueIndex()
     /// The changes that the last complete pass has seen.
     fileprivate var seenChanges: TreeSet<ServiceChange> = []
-    /// Of the store in which every node had what its tasks need.
-    fileprivate var nodesIndex: UInt64?
+    /// Of the store in which the last complete pass ended.
+    fileprivate var passIndex: UInt64?
+    fileprivate var nodes = NodeWatch()
+    /// What the orchestrator remembers of slots.
+    package fileprivate(set) var slots: (any Sendable)?
     /// Whether the store was found to have no dates in the future.
     package fileprivate(set) var hasCheckedDates: Bool = false
     /// The leader's. A wait that is overdue by up to two days is taken to be over: managers may have been off.
@@ -31,6 +34,20 @@ package struct SettledServices: Sendable {
     package internal(set) var addressWait: AddressWait?
 
     package init() {}
+
+    /// Leads to a plan of the same services that reads all their slots and tries all waiting tasks.
+    package var withoutDetails: SettledServices {
+        var rest = self
+        (rest.slots, rest.parked, rest.addressWait) = (nil, ParkedTasks(), nil)
+        return rest
+    }
+
+    /// Leads to a plan that reads everything.
+    package var withoutFindings: SettledServices {
+        var rest = SettledServices()
+        (rest.clock, rest.hasCheckedDates) = (clock, hasCheckedDates)
+        return rest
+    }
 
     mutating func add(_ service: ObjectID, index: UInt64, revisitAt: Timestamp?) {
         let former = findings.updateValue(Finding(index: index, revisitAt: revisitAt), forKey: service)?.revisitAt
@@ -44,6 +61,7 @@ package struct SettledServices: Sendable {
         pending.insert(service)
     }
     fileprivate mutating func forget(_ service: ObjectID) {
+        nodes.watchers.remove(service)
         if let time = findings.removeValue(forKey: service)?.revisitAt { timed.remove(service, at: time) }
     }
     /// - Returns: nil when the service must be looked at.
@@ -65,7 +83,7 @@ extension ObjectStore {
     ///
     /// Subtracting two versions of a tree set skips the nodes that they share, so this does not read every service.
     package func serviceIDsToCheck(at now: Timestamp) -> [ObjectID] {
-        guard areNodesSettled else { return services.ids }
+        guard areSurroundingsSettled else { return services.ids }
         let changed = serviceChanges.subtracting(settled.seenChanges).map(\.service)
         let waiting = Array(settled.pending) + settled.timed.due(at: now)
         return Set(changed).union(waiting.lazy.filter(services.contains)).sorted()
@@ -74,8 +92,12 @@ extension ObjectStore {
     /// The earliest time until which a service is settled.
     package var nextRevisit: Timestamp? { settled.timed.next(where: services.contains) }
 
-    /// Whether no node can have lost anything that its tasks need since they were last looked at.
-    package var areNodesSettled: Bool { settled.nodesIndex.map { $0 >= surroundingsChangedAt } ?? false }
+    var areSurroundingsSettled: Bool { settled.passIndex.map { $0 >= surroundingsChangedAt } ?? false }
+
+    /// The nodes that may have lost something that their tasks need since they were last looked at.
+    package var nodesToCheck: [Node] {
+        areSurroundingsSettled ? settled.nodes.unchecked.compactMap { nodes[$0] } : nodes.sorted
+    }
 
     /// Whether nothing can have changed for a service since it was found to need nothing.
     /// - Returns: nil when the service must be looked at; otherwise when it must be next, if ever.
@@ -85,13 +107,23 @@ extension ObjectStore {
 }
 
 extension StoreDraft {
-    /// The service, as the snapshot has it, needs nothing before that time.
-    package mutating func settle(_ service: ObjectID, until revisitAt: Timestamp?) {
-        store.settled.add(service, index: base.index, revisitAt: revisitAt)
+    /// Begins a pass: unsettles the services that depend on a node which has changed.
+    package mutating func noticeNodes() {
+        for service in store.settled.nodes.catchUp(with: base) { unsettle(service) }
     }
-    /// Every node, as the snapshot has it, has what its tasks need, and every service has been checked.
-    package mutating func settleNodes() {
-        store.settled.nodesIndex = base.index
+    /// The service, as the snapshot has it, needs nothing before that time.
+    ///
+    /// `watchesNodes` is false if it depends on no nodes but those of its tasks.
+    package mutating func settle(_ service: ObjectID, until revisitAt: Timestamp?, watchesNodes: Bool = true) {
+        store.settled.add(service, index: base.index, revisitAt: revisitAt)
+        store.settled.nodes.watchers.remove(service)
+        if watchesNodes { store.settled.nodes.watchers.insert(service) }
+    }
+    package mutating func remember(slots: any Sendable) { store.settled.slots = slots }
+    /// Every service has been checked, and all other nodes, as the snapshot has them, have what their tasks need.
+    package mutating func settleNodes(except crowded: [ObjectID] = []) {
+        store.settled.passIndex = base.index
+        store.settled.nodes.unchecked = Set(crowded)
         store.settled.seenChanges = base.serviceChanges
         store.settled.pending = store.settled.pending.filter(store.services.contains)
         // Only removed services are due before the next revisit.

@@ -20,6 +20,8 @@ struct PlacementSwarm {
     /// Nodes without disk space for a new task.
     var fullNodes: Set<ObjectID> = []
     var ignoresStops = false
+    /// Off for large services, whose full plans are slow.
+    var comparesPlans = true
     /// What nodes report for each phase of a volume's operation; nil while they work on it.
     var stepResult: VolumeStepResult? = VolumeStepResult()
     /// The attributes of all `rebalance` events.
@@ -208,7 +210,14 @@ struct PlacementSwarm {
     mutating func settle() {
         for _ in 0..<200 {
             time = time + .microseconds(1)
-            let plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: generator.next(), loads: loads)
+            let seed = generator.next()
+            let plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: seed, loads: loads)
+            if comparesPlans {
+                var whole = store
+                whole.settled = plan.actions.isEmpty ? store.settled.withoutFindings : store.settled.withoutDetails
+                let full = Planner.plan(whole, at: time, facts: AllocationFacts(), seed: seed, loads: loads)
+                #expect(plan.actions == full.actions, "a partial plan differs from the full one")
+            }
             (store.settled, revisitAt) = (plan.settled, plan.revisitAt)
             guard plan.actions.isEmpty, plan.revisitAt != time else {
                 commit(plan.actions)

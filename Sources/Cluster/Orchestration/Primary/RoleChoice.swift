@@ -12,10 +12,9 @@ struct RoleChoice {
     private(set) var changed: [SwarmTask] = []
     private(set) var revisitAt: Timestamp?
 
-    init(of service: ObjectID, in store: ObjectStore, at now: Timestamp) {
-        var tasks: [SwarmTask] = []
-        store.forEachTask(ofService: service) {
-            if $0.assignedRole != nil || $0.status.roleReport != nil && !$0.isStopped { tasks.append($0) }
+    init(among candidates: [SwarmTask], in store: ObjectStore, at now: Timestamp) {
+        var tasks: [SwarmTask] = candidates.filter {
+            $0.assignedRole != nil || $0.status.roleReport != nil && !$0.isStopped
         }
         tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         func serves(_ task: SwarmTask) -> Bool {
@@ -67,7 +66,8 @@ struct RoleChoice {
 
 extension Workspace {
     mutating func assignRoles(of service: Service) {
-        let choice = RoleChoice(of: service.id, in: store, at: now)
+        let tasks: [SwarmTask] = awakeSlots(of: service).tasks
+        let choice = RoleChoice(among: tasks, in: store, at: now)
         for task in choice.changed { draft.put(.task(task)) }
         if let time = choice.revisitAt { revisit(at: time) }
     }

@@ -29,6 +29,7 @@ struct PortRelease {
         let start: Timestamp = service.updateStatus?.startedAt ?? .zero
         var (new, required): ([SwarmTask], Set<TaskPort>) = ([], [])
         store.forEachTask(ofService: service.id) { task in
+            guard !task.isStopped || task.status.timestamp >= start else { return }
             let ports: [TaskPort] = RequiredPorts.served(by: task)
             if task.isServing {
                 served.all.formUnion(ports)
@@ -36,7 +37,7 @@ struct PortRelease {
             }
             if task.isLive, isNew(task) {
                 new.append(task)
-            } else if !task.isCurrent, !task.isStopped || task.status.timestamp >= start {
+            } else if !task.isCurrent {
                 givenUp.formUnion(ports)
             }
         }
@@ -88,7 +89,7 @@ extension Workspace {
     /// Takes the ports that are no longer required out of the new tasks, where their nodes and the update read them.
     mutating func releasePorts(of service: Service) {
         guard service.updateStatus?.isInProgress == true,
-            store.containsTask(ofService: service.id, where: { $0.isLive && $0.lacksRequiredPorts })
+            awakeSlots(of: service).tasks.contains(where: { $0.isLive && $0.lacksRequiredPorts })
         else { return }
         let release: PortRelease = PortRelease(of: service, in: store) { isCurrentVersion($0, of: service) }
         for var task in release.waiting {

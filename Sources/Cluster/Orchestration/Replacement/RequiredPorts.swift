@@ -10,7 +10,23 @@ struct RequiredPorts {
     /// For each port, the versions with a task that serves it.
     private var versions: [TaskPort: [TaskSpec]] = [:]
 
-    init(of service: Service, in store: ObjectStore) {
+    /// The ports that a slot's task does not serve, and what else decides whether it leaves them to other tasks.
+    struct Closed: Sendable, Equatable {
+        let ports: [TaskPort]
+        let spec: TaskSpec
+        let required: [TaskPort]?
+
+        init?(in slot: Slot) {
+            guard let task = slot.tasks.first(where: \.isServing), let seen = task.status.listeners else { return nil }
+            ports = seen.missing.map(\.port).filter { WayIn.served(on: $0, by: task).isEmpty }
+            guard !ports.isEmpty else { return nil }
+            (spec, required) = (task.spec, task.requiredPorts)
+        }
+    }
+
+    /// It can answer only for `slots`.
+    init(of service: Service, for slots: some Sequence<Slot>, in store: ObjectStore) {
+        guard slots.contains(where: { Closed(in: $0) != nil }) else { return }
         store.forEachTask(ofService: service.id) { task in
             guard task.isServing else { return }
             for port in Self.served(by: task) where versions[port]?.contains(task.spec) != true {
@@ -21,10 +37,9 @@ struct RequiredPorts {
 
     /// The ports that the slot's task leaves to other tasks, as one does that waits for a lock.
     func standbyPorts(of slot: Slot) -> [TaskPort] {
-        guard let task = slot.tasks.first(where: \.isServing), let seen = task.status.listeners else { return [] }
-        return seen.missing.map(\.port).filter { port in
-            guard let others = versions[port], WayIn.served(on: port, by: task).isEmpty else { return false }
-            return others.contains(task.spec) || task.requiredPorts?.contains(port) == false
+        guard let closed = Closed(in: slot) else { return [] }
+        return closed.ports.filter { port in
+            versions[port].map { $0.contains(closed.spec) || closed.required?.contains(port) == false } ?? false
         }
     }
 

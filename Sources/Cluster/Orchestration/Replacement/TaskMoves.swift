@@ -12,8 +12,7 @@ extension Workspace {
             service.editPlacement { $0.moveFailures = remembered(failures) }
             draft.put(.service(service))
         }
-        var failed: [SwarmTask] = []
-        store.forEachTask(ofService: stored.id) { if $0.hasFailedAfterMove { failed.append($0) } }
+        let failed: [SwarmTask] = awakeSlots(of: stored).tasks.filter(\.hasFailedAfterMove)
         for var task in failed.sorted(by: { $0.id < $1.id }) {
             task.move?.state = .failed
             draft.put(.task(task))

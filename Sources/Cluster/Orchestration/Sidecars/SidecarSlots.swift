@@ -1,3 +1,4 @@
+import HashTreeCollections
 import Scheduling
 import Store
 import SwarmCore
@@ -8,7 +9,7 @@ extension Workspace {
     /// Ends the tasks whose partners end, and passes quarantines on. Their node keeps the order of stopping.
     mutating func followPartners(_ service: Service) {
         let owner: ObjectID? = store.partner(of: service.spec)?.id
-        for var task in store.tasks(ofService: service.id) {
+        for var task in awakeSlots(of: service).tasks.sorted(by: { $0.id < $1.id }) {
             guard draft.accepts(.task, task.id) else { return revisit(at: now) }
             let partner: SwarmTask? = store.tasks[task.partnerID ?? ""]
             let isKept: Bool = partner?.takesSidecars == true && partner?.serviceID == owner
@@ -34,12 +35,10 @@ extension Workspace {
         guard let owner = store.partner(of: service.spec), !owner.spec.isSidecar, !service.spec.isStoppedSidecar
         else { return }
         let all: [SlotKey: Slot] = slots(of: service)
-        for partner in store.tasks(ofService: owner.id) where partner.takesSidecars && isOpen(.partner(partner.id)) {
-            if let slot = all[.partner(partner.id)],
-                !slot.current.isEmpty || RestartDecision.isRetired(slot, spec: service.spec)
-            {
-                continue
-            }
+        for case .partner(let id) in memory[service.id]?.awake.sorted() ?? [] {
+            guard let partner = store.tasks[id], partner.serviceID == owner.id, partner.takesSidecars,
+                isOpen(.partner(id)), all[.partner(id)]?.isFilled(under: service.spec) != true
+            else { continue }
             guard !draft.isFull else { return revisit(at: now) }
             createTask(of: service, in: .partner(partner.id), desired: .ready)
         }
@@ -72,10 +71,10 @@ extension Workspace {
         guard store.featureLevelInUse >= .mesh else { return true }
         let all: [SidecarNeed] = store.sidecarNeeds(of: service) ?? []
         var changed: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { task in
-            guard task.sidecars != nil || !all.isEmpty, task.isLive else { return }
+        for task in awakeSlots(of: service).tasks {
+            guard task.sidecars != nil || !all.isEmpty, task.isLive else { continue }
             let needs: [SidecarNeed] = task.status.state < .assigned ? all : all.compactMap { need($0, ofPlaced: task) }
-            guard needs != task.sidecars ?? [] else { return }
+            guard needs != task.sidecars ?? [] else { continue }
             changed.append(task)
             changed[changed.count - 1].sidecars = needs.isEmpty ? nil : needs
         }

@@ -43,8 +43,7 @@ enum Resumption: Equatable {
 extension Workspace {
     /// Decides about the given-up tasks of nodes that are back. Those nodes keep them running until then.
     mutating func resumeTasks(of service: Service) {
-        var given: [SwarmTask] = []
-        store.forEachTask(ofService: service.id) { if $0.isResumable == true { given.append($0) } }
+        let given: [SwarmTask] = awakeSlots(of: service).tasks.filter { $0.isResumable == true }
         guard !given.isEmpty else { return }
         var all: [SlotKey: Slot] = slots(of: service)
         for var task in given.sorted(by: { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }) {

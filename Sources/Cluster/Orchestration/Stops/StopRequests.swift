@@ -69,11 +69,11 @@ extension Workspace {
 
     /// Ends a plan, because a sidecar's part of it may ask for its partner's hand-over.
     mutating func recordHandOvers() {
-        let asked: [ObjectID] = tasksHandingOver.compactMap { store.tasks[$0]?.serviceID }
-        var changed: [SwarmTask] = []
-        for service in plannedServices.union(asked) {
-            store.forEachTask(ofService: service) { task in
-                if (task.isHandingOver == true) != tasksHandingOver.contains(task.id) { changed.append(task) }
+        let asked: [SwarmTask] = tasksHandingOver.compactMap { store.tasks[$0] }
+        var changed: [SwarmTask] = asked.filter { $0.isHandingOver != true }
+        for service in plannedServices.union(asked.compactMap(\.serviceID)).compactMap({ store.services[$0] }) {
+            changed += awakeSlots(of: service).tasks.filter {
+                $0.isHandingOver == true && !tasksHandingOver.contains($0.id)
             }
         }
         for var task in changed.sorted(by: { $0.id < $1.id }) {

@@ -7,9 +7,8 @@ import SwarmModel
 extension Workspace {
     /// Runs before anything else changes the service's tasks. Returns false if the draft is full.
     mutating func reconcileVolumes(of service: Service) -> Bool {
-        var tasks: [SwarmTask] = []
         let hasMounts: Bool = !store.volumes.mounts(of: service.id).isEmpty
-        store.forEachTask(ofService: service.id) { if hasMounts || $0.volumeClaims != nil { tasks.append($0) } }
+        var tasks: [SwarmTask] = awakeSlots(of: service).tasks.filter { hasMounts || $0.volumeClaims != nil }
         guard hasMounts || !tasks.isEmpty, !service.spec.isGlobal, store.tracksVolumes else { return true }
         tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         for task in tasks {

@@ -69,6 +69,7 @@ extension Workspace {
     /// Stops a task, and leaves a successor in its slot. Jobs and canaries refill their slots themselves.
     mutating func replaceAtOnce(_ task: SwarmTask, of service: Service) {
         requestStop(task, for: .dataUnavailable)
+        wakeSlots(of: service) { _ in task.slot.map { [.number($0)] } ?? [] }
         guard !service.spec.isJob, task.isCanary != true, let slot = task.slot,
             slots(of: service)[.number(slot)]?.current.isEmpty != false
         else { return }
