@@ -132,7 +132,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Edge", .pure, ["Admission", "APITypes"]),
         Module("Allocation", .pure, ["Store"]),
         Module("Scheduling", .pure, ["Store"], [heap]),
-        Module("Orchestration", .pure, ["Jobs", "Admission", "Scheduling"]),
+        Module("Orchestration", .pure, ["Jobs", "Admission", "Scheduling"], [hashTrees]),
         Module("Dispatching", .pure, ["Store"], [hashTrees]),
         Module(
             "SwarmNode", .pure,

@@ -19,6 +19,9 @@ extension World {
             let (_, time) = clocks(of: node)
             store.mutations = plan.planMutations
             var result = Planner.plan(store, at: time, facts: facts, maximumActions: limit, seed: seed)
+            try PlanComparison.check(result, of: store) {
+                Planner.plan($0, at: time, facts: facts, maximumActions: limit, seed: seed)
+            }
             spoil(&result)
             try showWorkloads(result, from: store, at: time)
             schedule(.event(node: node, boot: boot, .planned(result)), after: milliseconds(planMilliseconds))
