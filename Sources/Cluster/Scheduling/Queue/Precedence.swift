@@ -18,20 +18,8 @@ package enum Precedence: Int, Comparable {
 /// Finds each task's ``Precedence`` from the room that it gains, so that no option buys a place in the queue.
 struct PrecedenceRule {
     private let store: ObjectStore
-    /// By service and slot: the last task that had a node.
-    private var placed: [ObjectID: [Slot: SwarmTask]] = [:]
     /// By node and stack: what global services reserve there, with the waiting tasks that have been let ahead.
     private var globalRoom: [ObjectID: [String: Room]] = [:]
-
-    private struct Slot: Hashable {
-        let number: Int?
-        let owner: ObjectID?
-
-        init(of task: SwarmTask) {
-            number = task.slot
-            owner = task.partnerID ?? (task.slot ?? 0 == 0 ? task.nodeID : nil)
-        }
-    }
 
     private struct Room {
         var nanoCPUs: Double = 0
@@ -65,21 +53,15 @@ struct PrecedenceRule {
     }
 
     /// Whether the slot's last task had as much as this one needs.
-    private mutating func hadRoom(_ task: SwarmTask) -> Bool {
-        guard task.reservesRoom, let service = task.serviceID else { return true }
-        if placed[service] == nil {
-            var latest: [Slot: SwarmTask] = [:]
-            store.forEachTask(ofService: service) { other in
-                guard other.nodeID != nil, other.status.state >= .assigned, other.isCanary != true else { return }
-                // A global task has its node from the start, and may have been shut down while it waited.
-                guard other.status.state != .shutdown || other.runningSince != nil else { return }
-                let slot: Slot = Slot(of: other)
-                if latest[slot].map({ $0.createdAt < other.createdAt }) ?? true { latest[slot] = other }
-            }
-            placed[service] = latest
+    private func hadRoom(_ task: SwarmTask) -> Bool {
+        guard task.reservesRoom, task.serviceID != nil else { return true }
+        let placed: [SwarmTask] = store.lookups.placement.tasks(inSlotOf: task).compactMap { store.tasks[$0] }.filter {
+            // A global task has its node from the start, and may have been shut down while it waited.
+            $0.nodeID != nil && $0.status.state >= .assigned && $0.isCanary != true && $0.partnerID == task.partnerID
+                && ($0.status.state != .shutdown || $0.runningSince != nil)
         }
         // So short a history does not keep that task.
-        return placed[service]?[Slot(of: task)].map { !task.reservesMore(than: $0) }
+        return placed.max { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }.map { !task.reservesMore(than: $0) }
             ?? (0...1).contains(store.cluster?.taskHistoryLimit ?? 5)
     }
 

@@ -73,7 +73,8 @@ import Testing
             var counts: [ObjectID?: Int] = [:]
             store.lookups.placement.forEachNode(of: service) { counts[$0] = $1 }
             #expect(counts == Dictionary(grouping: placed, by: \.nodeID).mapValues(\.count))
-            let failed: [ObjectID] = own.filter { $0.status.state == .failed && $0.nodeID != nil }.map(\.id)
+            let failed: [ObjectID] = own.filter { [.failed, .rejected].contains($0.status.state) && $0.nodeID != nil }
+                .map(\.id)
             #expect(store.lookups.placement.failedTasks(of: service, after: .zero).sorted() == failed)
         }
         for network in store.networks.ids {

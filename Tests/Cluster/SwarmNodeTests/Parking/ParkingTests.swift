@@ -54,6 +54,17 @@ import Testing
         #expect(tries[0] == tries[1])
     }
 
+    @Test func `a crash after four updates does not try the tasks that wait`() throws {
+        var swarm = try swarm(waiting: 100, for: .maxReplicas)
+        for _ in 0..<4 {
+            try swarm.deploy("big") { $0.taskTemplate.forceUpdate = ($0.taskTemplate.forceUpdate ?? 0) + 1 }
+            swarm.settle()
+        }
+        swarm.report(swarm.tasks("big", .running).map { ($0.id, .failed) })
+        let tries: Int = swarm.settle()
+        #expect(tries < 50 && swarm.tasks("big", .running).count == 1)
+    }
+
     @Test func `services that no node suits are not tried until a node changes`() throws {
         var swarm = WaitingSwarm(nodes: 2)
         for number in 1...20 {
