@@ -6,11 +6,12 @@ mesh_paths=(host local remote vip)
 # Two paths to one port would collide in conntrack.
 declare -A mesh_ports=([host]=8100 [local]=8101 [remote]=8102 [vip]=8103)
 
+docker_path() { echo "$(</mnt/host/docker.path):$PATH"; }
 # bed ARGUMENT...: Scripts/cluster for $engine.
 bed() {
-  local script=cluster
-  [ "$engine" = swarmd ] || script=trials.d/docker-cluster
-  SWARM_BIN=/usr/bin CLUSTER_NAME=$engine CLUSTER_DIR=/tmp/$engine "/mnt/host/Scripts/$script" "$@"
+  local script=cluster path=$PATH
+  [ "$engine" = swarmd ] || script=trials.d/docker-cluster path=$(docker_path)
+  PATH=$path SWARM_BIN=/usr/bin CLUSTER_NAME=$engine CLUSTER_DIR=/tmp/$engine "/mnt/host/Scripts/$script" "$@"
 }
 bed_manager() { bed ctl 1 "$@"; }
 # start_nginx NAME NAMESPACE PORT...
@@ -75,11 +76,12 @@ step_mesh_install() {
   systemctl stop docker.socket docker containerd
   dpkg-deb --fsys-tarfile /mnt/host/swarmd.deb | tar -x --keep-directory-symlink -C /
   cp -r /mnt/host/mesh/. /usr/local
+  tar -xf /mnt/host/docker.tar -C /
   ldconfig
   mkdir -p $mesh /var/lib/nginx
   uname -rv
   swarmd --version
-  dockerd --version
+  PATH=$(docker_path) dockerd --version
   nginx -v
 }
 
