@@ -80,21 +80,27 @@ extension BalancerTable {
 
     /// Replies go back, bridged, through the door their flow came in by; a conntrack zone for each door keeps one
     /// client port used towards two nodes apart, and two nodes whose doors have one address.
+    ///
+    /// Flows from the uplink get no mark, because a task's replies go to this node's door anyway.
     private func returnPath() -> String {
         let elements = doors.sorted().flatMap(Self.doorElements)
         func content(_ map: String) -> [String] { elements.filter { $0.map == map }.map { "\($0.key) : \($0.value)" } }
+        let size = RuleText.size(forNodes: doors.count)
         return block("map entry", "typeof ether saddr : ct mark", content("entry"))
-            + block("map zones", "typeof ether saddr : ct zone", content("zones"))
-            + block("map back", "typeof ct mark : ether daddr", content("back"))
+            + block("map zones", "typeof ether saddr : ct zone; \(size)", content("zones"))
+            + block("map back", "typeof ct mark : ether daddr; \(size)", content("back"))
                 + """
                   chain raw {
                     type filter hook prerouting priority raw; policy accept;
-                    ct original zone set ether saddr map @zones
+                    \(RuleText.fromDoor) ct original zone set ether saddr map @zones
+                  }
+                  chain first_packet {
+                    type nat hook prerouting priority dstnat - 2; policy accept;
+                    iifname != "\(Uplink.innerName)" ct mark set ether saddr map @entry
                   }
                   chain mangle {
                     type filter hook prerouting priority mangle; policy accept;
-                    ct state new ct mark set ether saddr map @entry
-                    ct direction reply ether daddr set ct mark map @back
+                    ct mark != 0 ct direction reply ether daddr set ct mark map @back
                   }
 
                 """

@@ -102,7 +102,10 @@ struct HostPlanner {
     private func frame() -> HostRuleset {
         var ruleset: HostRuleset = HostRuleset()
         ruleset.tunnel = desired.tunnel
-        if let tunnel = desired.tunnel { ruleset.tracksTunnel = tunnel.port != observed.statelessPort }
+        if let tunnel = desired.tunnel {
+            ruleset.tracksTunnel = tunnel.port != observed.statelessPort
+            ruleset.hasTunnelAddress = observed.host.addresses.contains(tunnel.address)
+        }
         guard !connections.isEmpty else { return ruleset }
         ruleset.uplinks = connections.map(\.uplink.networkAddress)
         ruleset.routedSubnets = connections.filter(\.isRouted).map(\.network.subnet.canonical)

@@ -33,6 +33,8 @@ package struct HostRuleset: Sendable, Equatable {
     package var tunnel: DesiredTunnel?
     /// Whether VXLAN packets pass connection tracking, where each inner connection takes two entries.
     package var tracksTunnel: Bool = true
+    /// Whether a link of the host has the tunnel's address. Behind NAT none has.
+    package var hasTunnelAddress: Bool = false
     /// The links that forward packets only because swarmd needs it. They forward to uplinks and nowhere else.
     package var restrictedLinks: [ObservedHost.Link] = []
     /// Containers on these are reachable only through their published ports.
@@ -46,9 +48,11 @@ package struct HostRuleset: Sendable, Equatable {
     package func replacement(prefix: String) -> WholeTable {
         let peers: [String] = (tunnel?.peers ?? []).sorted().map(\.description)
         let elements: String = peers.isEmpty ? "" : "    elements = { \(peers.joined(separator: ",\n      ")) }\n"
+        let members: String =
+            "  set members {\n    type ipv4_addr; \(RuleText.size(forNodes: peers.count))\n\(elements)  }\n"
         let content: String =
-            "  set members {\n    type ipv4_addr\n\(elements)  }\n" + maps.map(\.declaration).joined()
-            + chains(prefix).map(\.declaration).joined() + admission.declaration
+            members + maps.map(\.declaration).joined() + chains(prefix).map(\.declaration).joined()
+            + tunnelChains.map(\.declarationIfUsed).joined() + admission.declaration
         return WholeTable(name: Self.tableName, content: content)
     }
 
@@ -62,6 +66,7 @@ package struct HostRuleset: Sendable, Equatable {
         for (new, former) in zip(chains(prefix), old.chains(prefix)) where new != former {
             commands += new.rewrite(in: name)
         }
+        commands += zip(tunnelChains, old.tunnelChains).flatMap { $0.changesIfUsed(from: $1, in: name) }
         let (was, now) = (old.tunnel?.peers ?? [], tunnel?.peers ?? [])
         commands += now.subtracting(was).sorted().map { "add element \(name) members { \($0) }" }
         commands += was.subtracting(now).sorted().map { "delete element \(name) members { \($0) }" }
@@ -95,9 +100,7 @@ package struct HostRuleset: Sendable, Equatable {
             RuleChain(name: "from_uplink", rules: guardRules),
             RuleChain(
                 name: "guard", hook: "filter hook prerouting priority raw",
-                rules: ["iifname \(uplink) goto from_uplink"] + untracked("ip saddr @members fib daddr type local")),
-            RuleChain(
-                name: "tunnels_out", hook: "filter hook output priority raw", rules: untracked("ip daddr @members")),
+                rules: ["iifname \(uplink) goto from_uplink"] + arrivalRules),
             RuleChain(
                 name: "pre", hook: "nat hook prerouting priority dstnat",
                 rules: ["ip daddr != 127.0.0.0/8 fib daddr type local goto publish"]),
@@ -106,6 +109,13 @@ package struct HostRuleset: Sendable, Equatable {
                 rules: ["meta nfproto ipv4 fib daddr type local goto publish"]),
             RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: masqueradeRules(uplink)),
             RuleChain(name: "forward", hook: "filter hook forward priority filter", rules: forwardRules(uplink)),
+        ]
+    }
+
+    private var tunnelChains: [RuleChain] {
+        [
+            RuleChain(
+                name: "tunnels_out", hook: "filter hook output priority raw", rules: untracked("ip daddr @members")),
             // VXLAN has no authentication, so only members may send to its port. The input hook sees reassembled
             // packets, and none that are meant for other hosts.
             RuleChain(
@@ -123,6 +133,13 @@ package struct HostRuleset: Sendable, Equatable {
             numbers[[condition, "dnat ip to \(target.address)"], default: []].append(key.port)
         }
         return numbers.map { $0.key.joined(separator: " \(RuleText.set($0.value.sorted())) ") }.sorted()
+    }
+
+    /// The first rule saves the second one's route lookup.
+    private var arrivalRules: [String] {
+        let rules: [String] = untracked("ip saddr @members fib daddr type local")
+        guard let tunnel, hasTunnelAddress else { return rules }
+        return untracked("ip daddr \(tunnel.address) ip saddr @members").map { $0 + " accept" } + rules
     }
 
     private func untracked(_ condition: String) -> [String] {
@@ -153,11 +170,14 @@ package struct HostRuleset: Sendable, Equatable {
 
     private func forwardRules(_ uplink: String) -> [String] {
         func quoted(_ name: String) -> String { "\"\(name)\"" }
-        var rules: [String] = uplinks.isEmpty ? [] : RuleText.segmentClamps(on: uplink)
+        var rules: [String] = []
+        if !uplinks.isEmpty {
+            // While an uplink is missing, its traffic would follow the default route.
+            rules = ["oifname != \(uplink) ip daddr \(RuleText.set(uplinks)) drop", RuleText.establishedShortcut]
+            rules += RuleText.segmentClamps(on: uplink)
+        }
         // A container's packets leave with this node's address, which the other members trust on the VXLAN port.
         if let tunnel { rules.append("udp dport \(tunnel.port) ip daddr @members ip saddr != @members drop") }
-        // While an uplink is missing, its traffic would follow the default route.
-        if !uplinks.isEmpty { rules.append("oifname != \(uplink) ip daddr \(RuleText.set(uplinks)) drop") }
         rules += ["ct state established,related accept", "ct status dnat accept", "oifname \(uplink) drop"]
         if !dockerBridges.isEmpty {
             rules.append("iifname \(uplink) oifname \(RuleText.set(dockerBridges.map(quoted))) drop")

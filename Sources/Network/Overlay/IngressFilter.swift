@@ -7,7 +7,6 @@ import SwarmCore
 /// never cut a connection that is draining. The local balancer's packets come from the uplink. Those of other nodes
 /// have a ``MACAddress/init(doorOf:)`` as their source, in every release.
 package enum IngressFilter {
-    private static let balancer: String = "& ff:ff:00:00:00:00 == \(MACAddress(doorOf: IPv4Address(0)))"
     private static let tasks: String = "\"p*\""
 
     /// For the forward hook, which sees bridged packets and those that a task sends through its gateway.
@@ -20,7 +19,7 @@ package enum IngressFilter {
         if let ipv6 = network.ipv6 {
             rules.append("ip6 saddr \(ipv6.ipv6) ip6 saddr != \(RuleText.set(own.map(ipv6.address))) drop")
         }
-        return rules + ["ether saddr \(balancer) accept", "drop"]
+        return rules + ["\(RuleText.fromDoor) accept", "drop"]
     }
 
     /// Stops what the IP hooks cannot: a task with a balancer's hardware address, and frames such as ARP and VLAN.
@@ -28,11 +27,11 @@ package enum IngressFilter {
         let chains: [RuleChain] = [
             RuleChain(
                 name: "sources", hook: "filter hook prerouting priority -200",
-                rules: ["iifname \(tasks) ether saddr \(balancer) drop"]),
+                rules: ["\(RuleText.fromDoor) iifname \(tasks) drop"]),
             RuleChain(
                 name: "forward", hook: "filter hook forward priority -200",
                 rules: [
-                    "ether saddr \(balancer) accept", "oifname \(tasks) drop", "ether daddr \(balancer) accept",
+                    "\(RuleText.fromDoor) accept", "oifname \(tasks) drop", "\(RuleText.toDoor) accept",
                     "oifname \"vx0\" drop",
                 ]),
         ]

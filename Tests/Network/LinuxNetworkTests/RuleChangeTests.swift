@@ -59,6 +59,22 @@ import Testing
         }
     }
 
+    @Test func `tables load with more nodes than their sets had room for`() throws {
+        let name = "rn\(getpid())"
+        shell("ip netns add \(name)")
+        defer { shell("ip netns del \(name)") }
+        let kernel = try NFTablesContext(namespace: "/run/netns/\(name)")
+        var (balancer, host) = (BalancerTable(gateway: address("10.0.1.1")), HostRuleset())
+        for count in [2, 3100] as [UInt32] {
+            balancer.doors = Set((1...count).map { IPv4Address(0x0a02_0000 + $0) })
+            host.tunnel = DesiredTunnel(address: address("10.2.0.0"), peers: balancer.doors)
+            for table in [balancer.replacement(), host.replacement(prefix: "swm-")] {
+                for command in table.transactions { try kernel.run(command) }
+            }
+        }
+        #expect(try kernel.run("list set inet swarmd members").contains("10.2.12.28"))
+    }
+
     @Test(arguments: [false, true])
     mutating func `the kernel accepts every change, and then holds the wanted backends`(isDualStack: Bool) throws {
         let name = "rc\(getpid())\(isDualStack)"
@@ -106,7 +122,9 @@ import Testing
                 uplink: Uplink(number: 0), translatesEgress: true, nodeAddress: address("10.0.1.254"), forwarded: ports)
             gateway.keepSlots(of: old.gateway)
             gateway.ipv6 = balancer.ipv6
-            host.admission = PortAdmission(ports)
+            host.admission = PortAdmission(step % 7 == 6 ? [] : ports)
+            host.tunnel = step % 4 == 3 ? nil : DesiredTunnel(address: address("10.0.2.1"), peers: balancer.members)
+            (host.tracksTunnel, host.hasTunnelAddress) = (step % 3 == 0, step % 5 > 0)
             var commands = try #require(balancer.transactions(from: old.balancer))
             commands += gateway.transactions(from: old.gateway) + host.transactions(from: old.host, prefix: "swm-")
             if step % 10 == 9 {
@@ -138,5 +156,6 @@ import Testing
         for word in ["chain policy", "chain udp", "admit_", "counter", "limit", "_next", "_slots_"] {
             #expect(!rest.contains(word))
         }
+        #expect(!rest.contains("chain check_") && !rest.contains("chain tunnels"))
     }
 }

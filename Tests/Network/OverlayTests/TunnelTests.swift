@@ -158,6 +158,19 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(text.contains("from_uplink udp dport 4790 fib saddr . iif oif missing drop"))
     }
 
+    @Test func `the tunnel's address spares a route lookup only where the host has it`() {
+        var old = HostRuleset()
+        old.tunnel = DesiredTunnel(address: ip("198.18.0.1"), peers: [ip("198.18.0.2")])
+        var new = old
+        new.tracksTunnel = false
+        for hasAddress in [false, true] {
+            new.hasTunnelAddress = hasAddress
+            let text = new.transactions(from: old, prefix: "swm-").joined()
+            #expect(text.contains("ip daddr 198.18.0.1 ip saddr @members notrack") == hasAddress)
+            #expect(text.contains("ip saddr @members fib daddr type local notrack"))
+        }
+    }
+
     @Test func `a door more is three elements`() throws {
         var old = BalancerTable(gateway: ip("10.0.0.1"))
         old.doors = [ip("198.18.0.1")]

@@ -156,7 +156,8 @@ package struct GatewayTable: Sendable, Equatable {
             // NAT skips invalid packets, which would leave with a task's address.
             RuleChain(
                 name: "forward", hook: "filter hook forward priority filter",
-                rules: (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
+                rules: [RuleText.establishedShortcut]
+                    + (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
                     + RuleText.segmentClamps(on: link) + ingressRules),
         ]
         guard let path else { return chains }

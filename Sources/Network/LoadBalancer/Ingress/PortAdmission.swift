@@ -24,14 +24,14 @@ package struct PortAdmission: Sendable, Equatable {
     }
 
     package var declaration: String {
-        Self.refusal.declaration + objects.declaration + map.declaration + baseChains.map(\.declaration).joined()
+        Self.refusal.declaration + objects.declaration + map.declaration + baseChains.map(\.declarationIfUsed).joined()
     }
 
     package func changes(from old: PortAdmission, in table: String) -> (updates: [String], deletions: [String]) {
         guard self != old else { return ([], []) }
         var (updates, deletions) = objects.changes(from: old.objects, in: table)
         updates += map.changes(from: old.map, in: table)
-        for (new, former) in zip(baseChains, old.baseChains) where new != former { updates += new.rewrite(in: table) }
+        for (new, former) in zip(baseChains, old.baseChains) { updates += new.changesIfUsed(from: former, in: table) }
         return (updates, deletions)
     }
 

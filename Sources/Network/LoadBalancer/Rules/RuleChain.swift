@@ -20,6 +20,17 @@ package struct RuleChain: Sendable, Equatable {
     package func rewrite(in table: String) -> [String] {
         ["flush chain \(table) \(name)"] + rules.map { "add rule \(table) \(name) \($0)" }
     }
+
+    /// Nothing for a chain without rules: packets pay for a hook even then. No rule may jump to such a chain.
+    package var declarationIfUsed: String { rules.isEmpty ? "" : declaration }
+
+    /// The commands from `old`, for a base chain that exists only while it has rules.
+    package func changesIfUsed(from old: RuleChain, in table: String) -> [String] {
+        guard self != old, let hook else { return [] }
+        if rules.isEmpty { return rewrite(in: table) + ["delete chain \(table) \(name)"] }
+        let creation: String = "add chain \(table) \(name) { type \(hook); policy accept; }"
+        return (old.rules.isEmpty ? [creation] : []) + rewrite(in: table)
+    }
 }
 
 /// One nftables map, as text for a new table or as commands that change an existing one.
@@ -61,6 +72,17 @@ package enum RuleText {
     /// Balancers choose a task by the packet's mark. A tunnel would pass that on to the host's routing rules.
     static let markRemoval: String = "meta mark set 0"
     package static let port: String = "meta l4proto . th dport"
+
+    /// Most packets need no other rule of a forward chain. Handshakes go on to ``segmentClamps(on:)``.
+    package static let establishedShortcut: String = "tcp flags & syn == 0 ct state established accept"
+
+    /// Matches frames with a ``MACAddress/init(doorOf:)``. Two bytes compare faster than an address under a mask.
+    package static let fromDoor: String = "@ll,48,16 \(MACAddress.doorPrefix)"
+    package static let toDoor: String = "@ll,0,16 \(MACAddress.doorPrefix)"
+
+    /// For a set with an element for each node. With a size, the kernel takes a hash table whose lookups cost less.
+    /// It refuses elements beyond the size, and the table is then loaded again with a larger one.
+    package static func size(forNodes count: Int) -> String { "size \(max(3072, 2 * count))" }
 
     /// Lowers the segment size that TCP handshakes through these links announce to what the routes to both ends carry.
     /// Path MTU discovery cannot do that where large packets vanish without an ICMP error.
