@@ -85,9 +85,10 @@ struct EndpointDirectory: Sendable {
         service.endpoints = former.endpoints
         let listedOn: [ObjectID] = stored.listedNetworks(in: store)
         guard service != former || listedOn != entry.listedOn else { return }
+        // The service's networks decide whether a part has the tasks' names.
         entries[stored.id] = Entry(
             whole: View(service, after: entry.whole), networks: service.allNetworks, listedOn: listedOn, isPlain: true,
-            formerParts: entry.parts, formerEndpoints: former.endpoints)
+            formerParts: service.networks == former.networks ? entry.parts : [:], formerEndpoints: former.endpoints)
     }
 
     /// Only these tasks of the service have changed: its other endpoints are kept.
@@ -101,6 +102,9 @@ struct EndpointDirectory: Sendable {
                 TaskEndpoint(seenFromAfar: task, on: task.nodeID.flatMap { store.nodes[$0] })?.marked(task, of: stored)
             }
             if let endpoint {
+                if let old = service.endpoints[id: taskID], old.addresses != endpoint.addresses {
+                    keepsNetworks = false
+                }
                 service.endpoints.put(endpoint)
                 if !endpoint.addresses.keys.allSatisfy(entry.networks.contains) { keepsNetworks = false }
             } else {

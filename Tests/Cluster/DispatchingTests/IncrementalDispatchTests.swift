@@ -24,8 +24,12 @@ struct DispatchHarness {
         settle()
     }
 
-    func outdated(against store: ObjectStore) -> [ObjectID] {
-        agents.filter { $0.assignment != Assignment(of: store, node: $0.nodeID) }.map(\.nodeID)
+    /// What the agents would have to be sent.
+    func outdated(against store: ObjectStore) -> [AssignmentDelta] {
+        agents.compactMap { agent in
+            let wanted = Assignment(of: store, node: agent.nodeID)
+            return agent.assignment == wanted ? nil : wanted.delta(from: agent.assignment?.fingerprints ?? [:])
+        }
     }
 
     mutating func apply(_ actions: [StoreAction]) {
@@ -134,7 +138,7 @@ struct DispatchHarness {
         }
     }
 
-    @Test(arguments: 0..<4 as Range<UInt64>)
+    @Test(arguments: 0..<12 as Range<UInt64>)
     mutating func `after every round the nodes hold what a full derivation gives`(seed: UInt64) {
         generator = SeededGenerator(seed: seed)
         for id in ["c0", "c1"] { swarm.put(.config(Config(id: id, spec: ConfigSpec(name: id)))) }
