@@ -77,7 +77,8 @@ package struct Allocator {
         for id in draft.base.serviceIDsToCheck(at: now) where draft.base.settledUntil(id, at: now) == nil {
             guard allocator.draft.accepts(.service, id), let service = allocator.draft.store.services[id]
             else {
-                break
+                allocator.draft.unsettle(id)
+                continue
             }
             allocator.allocate(service)
         }

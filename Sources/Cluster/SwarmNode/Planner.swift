@@ -42,7 +42,9 @@ package enum Planner {
         Scheduler.schedule(&draft, at: now, loads: loads, preemptor: PreemptionStops(at: now)) {
             PolicySet(store).policy(of: $0).weight
         }
-        return Plan(
-            actions: draft.actions, revisitAt: draft.isFull ? now : revisit, settled: draft.store.settled)
+        let actions = draft.actions
+        // A service's part of the plan may be dropped, and must then be made again.
+        for service in Set(actions.map { ManagerMachine.service(of: $0, store) }) { draft.unsettle(service) }
+        return Plan(actions: actions, revisitAt: draft.isFull ? now : revisit, settled: draft.store.settled)
     }
 }

@@ -214,7 +214,12 @@ struct PlacementSwarm {
             let plan = Planner.plan(store, at: time, facts: AllocationFacts(), seed: seed, loads: loads)
             if comparesPlans {
                 var whole = store
-                whole.settled = plan.actions.isEmpty ? store.settled.withoutFindings : store.settled.withoutDetails
+                // A service that rebalances looks for room by a timer.
+                let polls = store.services.sorted.contains {
+                    $0.spec.options.rebalance || $0.placementState?.isRebalanceRequested == true
+                }
+                whole.settled =
+                    plan.actions.isEmpty && !polls ? store.settled.withoutFindings : store.settled.withoutDetails
                 let full = Planner.plan(whole, at: time, facts: AllocationFacts(), seed: seed, loads: loads)
                 #expect(plan.actions == full.actions, "a partial plan differs from the full one")
             }

@@ -7,12 +7,14 @@ import SwarmNode
 /// What earlier plans have remembered saves work, and changes no decision.
 ///
 /// A plan equals the one that reads every slot and every waiting task of the same services. A service may react to
-/// another one a plan later, so all services are read only when a plan finds nothing to do.
+/// another one a plan later, so all services are read only when a plan finds nothing to do. A service that rebalances
+/// looks for room by a timer, and may be later still.
 enum PlanComparison {
     static func check(_ partial: Plan, of store: ObjectStore, plan: (ObjectStore) -> Plan) throws(Violation) {
         var whole: ObjectStore = store
         whole.settled = partial.actions.isEmpty ? store.settled.withoutFindings : store.settled.withoutDetails
-        let full: [StoreAction] = plan(whole).actions
+        var full: [StoreAction] = plan(whole).actions
+        if partial.actions.isEmpty { full.removeAll { isMove($0, in: store) } }
         guard full != partial.actions else { return }
         let missing: [StoreAction] = full.filter { !partial.actions.contains($0) }
         let extra: [StoreAction] = partial.actions.filter { !full.contains($0) }
@@ -21,6 +23,16 @@ enum PlanComparison {
         throw Violation(
             text: "\(kind) plan at index \(store.index) lacks [\(describe(missing, in: store))] of the full one, "
                 + "and adds [\(describe(extra, in: store))]")
+    }
+
+    private static func isMove(_ action: StoreAction, in store: ObjectStore) -> Bool {
+        switch action {
+        case .create(.task(let task)): task.move != nil
+        case .update(.service(let service)):
+            store.services[service.id]?.placementState?.isRebalanceRequested == true
+                && service.placementState?.isRebalanceRequested != true
+        default: false
+        }
     }
 
     private static func describe(_ actions: [StoreAction], in store: ObjectStore) -> String {

@@ -171,7 +171,7 @@ struct ManagerMachine: Sendable {
         return true
     }
 
-    private static func service(of action: StoreAction, _ base: ObjectStore) -> ObjectID {
+    static func service(of action: StoreAction, _ base: ObjectStore) -> ObjectID {
         switch action {
         case .create(.task(let task)), .update(.task(let task)): task.serviceID ?? ""
         case .create(.service(let service)), .update(.service(let service)): service.id
