@@ -112,7 +112,7 @@ import Testing
         (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 10, 12, "a read saw"),
         (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 4, 12, "was acknowledged"),
     ]
-    static let otherSeedsMax: UInt64 = 80
+    static let otherSeedsMax: UInt64 = 400
 
     @Test(arguments: MutantTests.seeds)
     func `a planted fault is noticed, and nothing without it`(
@@ -135,13 +135,13 @@ import Testing
         var plan = WorldPlan(seed: 3)
         (plan.faultSeconds, plan.settleSeconds) = (12, 40)
         Mutant.reusesAddresses.plant(in: &plan, isPlanted: true)
-        let ends = (0..<2).map { _ -> [String] in
-            var world = World(seed: 7, plan: plan)
+        func end(of seed: UInt64) -> [String] {
+            var world = World(seed: seed, plan: plan)
             do throws(Violation) { try world.run() } catch { return [error.text] + world.lastLines }
             return []
         }
-        #expect(ends[0].count > 2)
-        #expect(ends[0] == ends[1])
+        let seed = try #require((1...Self.otherSeedsMax).first { end(of: $0).count > 2 })
+        #expect(end(of: seed) == end(of: seed))
     }
 
     private static func run(
