@@ -9,6 +9,7 @@ struct Field {
     var nodes: [Node] = []
     var tasks: [SwarmTask] = []
     var services: [Service] = []
+    private static let now = Timestamp(nanoseconds: 1_800_000_000_000_000_000)
 
     mutating func addNode(
         _ id: String, labels: [String: String] = [:], engineLabels: [String: String] = [:], isOpen: Bool = true,
@@ -27,6 +28,7 @@ struct Field {
         for slot in 1...count {
             var task = SwarmTask(id: "\(service)-\(1000 + slot)", spec: spec)
             (task.serviceID, task.slot, task.status.state) = (service, slot, .pending)
+            task.status.timestamp = Self.now
             tasks.append(task)
         }
     }
@@ -38,7 +40,7 @@ struct Field {
         actions += services.map { .create(.service($0)) }
         _ = store.apply(Transaction(actions: actions, time: .zero), at: 1)
         var draft = StoreDraft(store, maximumActions: .max)
-        Scheduler.schedule(&draft, at: .zero)
+        Scheduler.schedule(&draft, at: Self.now)
         return draft.actions.compactMap { action in
             guard case .update(.task(let task)) = action else { return nil }
             return task

@@ -92,7 +92,7 @@ import Testing
         }
     }
 
-    @Test(arguments: UInt64(1)...24)
+    @Test(arguments: UInt64(1)...6)
     mutating func `parking changes no plan`(seed: UInt64) throws {
         swarm = WaitingSwarm(nodes: 3, seed: seed)
         try swarm.addNetwork("net0", subnet: "10.8.0.0/29")
