@@ -99,18 +99,18 @@ import Testing
     /// The seed that noticed it last time, the seconds with faults, and what it said. Other seeds are tried when the
     /// protocol has changed; `simulate --mutant NAME --all --faults 12 --settle 40 --count 80` finds better ones.
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
-        (.appliesStepsBlindly, 4, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
-        (.acceptsForeignStatuses, 2, 12, "does not run it"),
-        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 3, 12, "belongs to"),
-        (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 48, 12, "both led"),
-        (.sendsBeforePersisting, 92, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.appliesStepsBlindly, 1, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
+        (.acceptsForeignStatuses, 9, 12, "does not run it"),
+        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 1, 12, "belongs to"),
+        (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 173, 12, "both led"),
+        (.sendsBeforePersisting, 69, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 6, 12, "holds for dead"),
-        (.restartsTasksOnLeaderChange, 2, 12, "healthy and wanted"),
-        (.readsWithoutAsking, 1, 12, "a read saw"),
-        (.appliesPlansInPart, 70, 12, "slot"), (.keepsLostWrites, 80, 12, "belongs to"),
-        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 50, 25, "both led"),
-        (.servesReadsUnconfirmed, 37, 12, "a read saw"), (.appliesBeforeCommit, 10, 12, "a read saw"),
-        (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 4, 12, "was acknowledged"),
+        (.restartsTasksOnLeaderChange, 1, 12, "healthy and wanted"),
+        (.readsWithoutAsking, 10, 12, "a read saw"),
+        (.appliesPlansInPart, 26, 12, "slot"), (.keepsLostWrites, 8, 12, "belongs to"),
+        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 109, 25, "both led"),
+        (.servesReadsUnconfirmed, 25, 12, "a read saw"), (.appliesBeforeCommit, 22, 12, "a read saw"),
+        (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 1, 12, "was acknowledged"),
     ]
     static let otherSeedsMax: UInt64 = 400
 
