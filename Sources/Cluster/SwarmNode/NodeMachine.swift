@@ -88,6 +88,7 @@ package struct NodeMachine: Sendable {
     var starvation: Starvation
     var managerWatch: ManagerWatch
     var overload: Overload
+    var lateness: ManagerLateness
     /// When the last heartbeat went to the leader, until an answer arrives.
     var beatSentAt: Instant?
     var demotions: [PendingDemotion] = []
@@ -131,7 +132,8 @@ package struct NodeMachine: Sendable {
         stalls = StallDetector(heartbeatInterval: setup.raft.heartbeatInterval)
         starvation = Starvation(electionTimeout: setup.raft.electionTimeout)
         managerWatch = ManagerWatch(electionTimeout: setup.raft.electionTimeout)
-        overload = Overload(threshold: setup.gossip?.configuration.probeTimeout ?? setup.raft.heartbeatInterval)
+        let threshold = setup.gossip?.configuration.probeTimeout ?? setup.raft.heartbeatInterval
+        (overload, lateness) = (Overload(threshold: threshold), ManagerLateness(threshold: threshold))
         (epoch, isForced) = (setup.epoch, setup.isForced)
         generator = SeededGenerator(seed: seed)
         // Not from 1: what was asked before a restart may be answered after it, and is no answer to what is asked then.

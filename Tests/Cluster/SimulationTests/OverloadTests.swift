@@ -87,6 +87,27 @@ import Testing
         #expect(try failover(in: world) <= 1500)
     }
 
+    @Test(arguments: sizes)
+    func `a slow worker does not slow a failover`(nodes: Int) throws {
+        var world = try idle(nodes: nodes)
+        for _ in 0..<12 {
+            world.stall([4], for: 700 * Self.millisecond)
+            try world.advance(by: 1500 * Self.millisecond)
+        }
+        #expect(try failover(in: world) <= 1500)
+    }
+
+    @Test func `the pauses of former leaders do not slow a failover`() throws {
+        var world = try idle(nodes: 5)
+        var paused: Set<Int> = []
+        while let leader = world.leader, paused.insert(leader).inserted {
+            #expect(try failover(in: world) <= 1500)
+            world.stall([leader], for: 2 * Self.second)
+            try world.advance(by: 4 * Self.second)
+        }
+        #expect(paused.count > 1)
+    }
+
     @Test func `changes of the wall clock do not slow a failover`() throws {
         var world = try idle(nodes: 16)
         for seconds: Int64 in [3600, -3600, 0] {

@@ -53,6 +53,7 @@ extension NodeMachine {
         if let delay = gossip?.takeDelay() { overload.record(delay.length, endingAt: delay.end) }
         if let stall { overload.record(stall, endingAt: now) }
         overload.expire(at: now)
+        lateness.step(stall: stall, at: now)
         let allowance: Duration = overload.allowance
         raft.readAllowance = allowance
         manager?.dispatcher.allowance = allowance
@@ -64,7 +65,7 @@ extension NodeMachine {
 
     /// The extra time that this manager asks of the others, which may not have noticed its load.
     var requestedAllowance: Duration? {
-        overload.allowance > starvation.allowance ?? .zero ? overload.allowance : starvation.allowance
+        lateness.own.allowance > starvation.allowance ?? .zero ? lateness.own.allowance : starvation.allowance
     }
 
     mutating func updateAllowance(of source: ObjectID, _ message: RaftMessage, _ fields: PeerFields, at now: Instant) {
@@ -74,7 +75,7 @@ extension NodeMachine {
         raft.allowances[message.from] = requested
         // A leader that asks for votes has restarted or stepped down.
         if case .requestVote = message.body, message.from == raft.leader { return }
-        let allowance: Duration = max(requested ?? .zero, overload.allowance)
+        let allowance: Duration = max(requested ?? .zero, lateness.allowance(for: source))
         guard allowance > .zero, gossip?.member(source) != nil else { return }
         raft.allowances[message.from] = allowance
         managerWatch.heard(source, at: now)
@@ -84,6 +85,7 @@ extension NodeMachine {
     mutating func measureHeartbeat(_ event: AgentSession.Event, _ effects: [AgentSession.Effect], at now: Instant) {
         if case .received(.beatAnswered, _) = event, let sentAt = beatSentAt.take() {
             overload.record(now - sentAt, endingAt: now)
+            if let leader = session.leader?.nodeID { lateness.noteAnswer(of: leader, after: now - sentAt, at: now) }
         }
         for case .send(.beat, _) in effects { beatSentAt = now }
     }

@@ -24,6 +24,8 @@ package struct ConsensusStatus: Sendable {
     package var reachableVoters: Int
     /// Empty unless this manager leads.
     package var followers: [Follower]
+    /// How much longer than usual this manager would wait for a silent leader. On the leader, what it asks for.
+    package var electionDelay: Duration
 }
 
 extension NodeMachine {
@@ -34,9 +36,11 @@ extension NodeMachine {
                     nodeID: $0, lag: raft.log.lastIndex - min(matched, raft.log.lastIndex), lastHeard: lastHeard)
             }
         }
+        let delay: Duration? = raft.isLeader ? requestedAllowance : raft.leader.flatMap { raft.allowances[$0] }
         return ConsensusStatus(
             term: term, lastIndex: raft.log.lastIndex, commitIndex: commitIndex, appliedIndex: store.index,
             logBytes: raft.log.bytes, hasLeader: raft.leader != nil, voters: voters.count,
-            reachableVoters: quorumStatus.running.intersection(voters).count, followers: followers)
+            reachableVoters: quorumStatus.running.intersection(voters).count, followers: followers,
+            electionDelay: delay ?? .zero)
     }
 }

@@ -39,6 +39,9 @@ struct ManagerMetrics: Sendable {
 
     private func addConsensus(to page: inout MetricsPage) {
         page.gauge("swarmd_raft_term", "The current term.", consensus.term)
+        page.gauge(
+            "swarmd_raft_election_delay_seconds", "Extra time for a silent leader, because it or this manager is late.",
+            consensus.electionDelay / .seconds(1))
         page.gauge("swarmd_raft_last_index", "The last entry of the log.", consensus.lastIndex)
         page.gauge("swarmd_raft_commit_index", "The last committed entry.", consensus.commitIndex)
         page.gauge("swarmd_raft_applied_index", "The last transaction in the store.", consensus.appliedIndex)
