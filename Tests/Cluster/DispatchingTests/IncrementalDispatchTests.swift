@@ -76,6 +76,7 @@ struct DispatchHarness {
 @Suite struct IncrementalDispatchTests {
     private var swarm = DispatchHarness()
     private var generator = SeededGenerator(seed: 0)
+    private var taskIDs: [ObjectID] = (0..<8).map { "t\($0)" }
 
     private mutating func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
 
@@ -97,7 +98,10 @@ struct DispatchHarness {
         putOrRemove(.service(service))
     }
 
-    private mutating func changeTask(_ id: ObjectID) {
+    private mutating func changeTask(_ number: Int) {
+        // As in a swarm, no identifier is used for a second task.
+        if !swarm.store.tasks.contains(taskIDs[number]) { taskIDs[number] = "t\(number)-\(swarm.store.index)" }
+        let id = taskIDs[number]
         var task = swarm.store.tasks[id] ?? SwarmTask(id: id)
         if task.networksAttachments == nil {
             let address = IPv4Subnet(IPv4Address(UInt32(10 + pick(100))), prefixLength: 24)
@@ -134,7 +138,7 @@ struct DispatchHarness {
             let new = Network(id: id, spec: NetworkSpec(name: id, ingress: id == "ingress"))
             putOrRemove(.network(swarm.store.networks[id] ?? new))
         case 4: if let config = swarm.store.configs["c\(pick(2))"] { swarm.put(.config(config)) }
-        default: changeTask("t\(pick(8))")
+        default: changeTask(pick(8))
         }
     }
 
