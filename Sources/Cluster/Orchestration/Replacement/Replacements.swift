@@ -46,7 +46,10 @@ extension Workspace {
                 isStopDeferred: !allowsHandover)
             switch rule.step {
             case .wait(let time): if let time { revisit(at: time) }
-            case .cancel: endReplacement(by: new, as: .cancelled)
+            case .cancel:
+                // Beside a quarantined task, its successor is the one that serves the slot.
+                if old?.isHeld == true, new.isServing, !rule.isMisplaced, isStopHeld(new, for: .update) { continue }
+                endReplacement(by: new, as: .cancelled)
             case .fail(let cause):
                 endReplacement(by: new, as: .failed)
                 if replacement.reason == .rebalance { recordFailedMove(of: new, cause) }
