@@ -54,6 +54,9 @@ struct VolumeOperationRule {
             }
             guard operation.result != nil else { return .wait() }
             guard operation.nextPhase == .stopping else { return .advance }
+            if let task = taskAwaitingMove, let heldStop {
+                return .fail("task \(task.displayName) needs a move of its volume first, and holds up \(heldStop)")
+            }
             return awaiting(unprepared ?? heldStop, for: Self.taskTimeout)
         case .stopping:
             // Only a restore goes on without its source. A lost task writes to a copy that is given up.
@@ -77,6 +80,13 @@ struct VolumeOperationRule {
             }
         }
         return nil
+    }
+
+    /// A service has one move or backup at a time, so a scheduled backup must not wait for a slot that needs a move.
+    private var taskAwaitingMove: SwarmTask? {
+        guard operation.action == .backup, !operation.isRequested else { return nil }
+        return group.members.flatMap { store.tasks(ofService: $0.service.id) }
+            .first { $0.isLive && $0.volumeWait == .needsMove && !$0.isReplacing }
     }
 
     var stopCause: StopCause {
