@@ -165,21 +165,26 @@ struct Checker {
             if task.status.state >= .assigned, (old?.status.state ?? .new) < .assigned,
                 !task.status.state.isTerminal
             {
-                try checkPlacement(task, after)
+                try checkPlacement(task, before, after)
             }
         }
     }
 
-    private func checkPlacement(_ task: SwarmTask, _ store: ObjectStore) throws(Violation) {
+    private func checkPlacement(_ task: SwarmTask, _ before: ObjectStore, _ store: ObjectStore) throws(Violation) {
         guard let node = task.nodeID.flatMap({ store.nodes[$0] }) else { return }
-        // After a failed move, a task starts where it was until the next attempt.
-        let failures = (task.volumeClaims ?? []).compactMap { store.volumes[$0.name]?.moveFailure }
+        // After a failed move, a task starts where it was until the next attempt. A new leader commits several plans
+        // at once, and a later one may have ended that.
+        let failures = (task.volumeClaims ?? []).flatMap { claim in
+            [before, store].compactMap { $0.volumes[claim.name]?.moveFailure }
+        }
         if task.volumeWait == nil, failures.contains(where: { $0.returningServices.contains(task.serviceID ?? "") }) {
             return
         }
         for text in task.spec.placement?.constraints ?? [] {
             guard let constraint = try? PlacementConstraint(text), constraint.matches(node) else {
-                throw Violation(text: "task \(task.id) is on \(node.id) against its constraint \(text)")
+                throw Violation(
+                    text: "task \(task.containerName) is on \(node.id) against its constraint \(text), "
+                        + "between the indexes \(before.index) and \(store.index), after \(failures)")
             }
         }
     }

@@ -79,7 +79,7 @@ package struct OptionGenerator: Sendable {
         "rebalance": .init("true"),
         "cron.schedule": .init("@every 3s"),
         "cron.timezone": .init("UTC", needs: schedule),
-        "cron.after": .init("OTHER"),
+        "cron.after": .init("OTHER", "later"),
         "cron.alerts": .init("true", needs: schedule),
         "cron.overlap": .init("allow", "replace", needs: schedule),
         "cron.deadline": .init("2s", needs: schedule),
