@@ -174,17 +174,14 @@ struct Checker {
         guard let node = task.nodeID.flatMap({ store.nodes[$0] }) else { return }
         // After a failed move, a task starts where it was until the next attempt. A new leader commits several plans
         // at once, and a later one may have ended that.
-        let failures = (task.volumeClaims ?? []).flatMap { claim in
-            [before, store].compactMap { $0.volumes[claim.name]?.moveFailure }
+        let failures = (task.volumeClaims ?? []).compactMap { store.volumes[$0.name]?.moveFailure }
+        let mayReturn = failures.contains {
+            $0.returningServices.contains(task.serviceID ?? "") || store.index > before.index + 1
         }
-        if task.volumeWait == nil, failures.contains(where: { $0.returningServices.contains(task.serviceID ?? "") }) {
-            return
-        }
+        if task.volumeWait == nil, mayReturn { return }
         for text in task.spec.placement?.constraints ?? [] {
             guard let constraint = try? PlacementConstraint(text), constraint.matches(node) else {
-                throw Violation(
-                    text: "task \(task.containerName) is on \(node.id) against its constraint \(text), "
-                        + "between the indexes \(before.index) and \(store.index), after \(failures)")
+                throw Violation(text: "task \(task.containerName) is on \(node.id) against its constraint \(text)")
             }
         }
     }
