@@ -28,7 +28,11 @@ package struct Table<Object: SwarmObject>: Sendable {
     package var count: Int { rows.count }
     package var isEmpty: Bool { rows.isEmpty }
 
-    package subscript(id: ObjectID) -> Object? { rows[id]?.object }
+    package subscript(id: ObjectID) -> Object? {
+        // Other modules would call the generic code, which is several times slower.
+        @_specialize(where Object == SwarmTask) @_specialize(where Object == Service) @_specialize(where Object == Node)
+        get { rows[id]?.object }
+    }
 
     package func contains(_ id: ObjectID) -> Bool { rows[id] != nil }
 
@@ -75,6 +79,7 @@ package struct Table<Object: SwarmObject>: Sendable {
     package func count(where matches: (Object) -> Bool) -> Int { rows.values.count { matches($0.object) } }
 
     /// Calls back with each object that differs in an earlier copy of this table, in no order. It reads no others.
+    @_specialize(where Object == SwarmTask) @_specialize(where Object == Service) @_specialize(where Object == Node)
     package func forEachChange(since earlier: Table, _ body: (_ old: Object?, _ new: Object?) -> Void)
     where Object: Equatable {
         let added = written.subtracting(earlier.written)
