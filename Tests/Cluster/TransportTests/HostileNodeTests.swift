@@ -136,7 +136,7 @@ import Transport
         }
         let id = try #require(session, "no session with \(manager.id)")
         let held = node.received.all.flatMap { received -> [AssignmentItem] in
-            guard case .toAgent(.update(let update)) = received.message else { return [] }
+            guard case .toAgent(.update(let update)) = received.message.withoutFields else { return [] }
             return update.delta.changed
         }
         #expect(!held.contains { "\($0)".contains(victimTask) }, "it was told of another node's task")
@@ -165,7 +165,7 @@ import Transport
     }
 
     private static func session(in received: TestNode.Received) -> SessionID? {
-        guard case .toAgent(.update(let update)) = received.message else { return nil }
+        guard case .toAgent(.update(let update)) = received.message.withoutFields else { return nil }
         return update.session
     }
 
