@@ -21,7 +21,7 @@ import Testing
                 }
             }
             func answers(at host: String, _ run: (String) -> String) -> [String] {
-                ["TCP4", "UDP4"].map { run("sh -c 'echo x | socat - \($0):\(host):53 2>/dev/null'") }
+                ["TCP4", "UDP4"].map { run("sh -c 'echo x 2>/dev/null | socat - \($0):\(host):53 2>/dev/null'") }
             }
             func apply(_ open: String, port number: UInt16 = 53) async -> NetworkReport {
                 var desired = DesiredNetworking.example()
