@@ -10,3 +10,20 @@ conda_program() {
     { echo "FAILED: micromamba could not install $1" >&2; return 1; }
   echo "$prefix/bin/$1"
 }
+
+# conda_clients: prints a directory with Docker's client in `bin`, and buildx and Compose in `cli-plugins`.
+conda_clients() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-clients docker compose buildx version
+  docker=$(conda_program docker docker-cli) && compose=$(conda_program docker-compose) &&
+    buildx=$(conda_program docker-buildx) || return
+  version=$(jq -r .version "${buildx%/bin/*}"/conda-meta/docker-buildx-*.json) || return
+  mkdir -p "$prefix"/{bin,cli-plugins}
+  # This buildx reports the version 0.0.0, which is too old for Compose.
+  cat >"$prefix/buildx.$BASHPID" <<END
+#!/bin/sh
+[ "\$1" = docker-cli-plugin-metadata ] || exec '$buildx' "\$@"
+'$buildx' "\$@" | sed 's/v0.0.0+unknown/v$version/'
+END
+  chmod +x "$prefix/buildx.$BASHPID" && mv "$prefix/buildx.$BASHPID" "$prefix/cli-plugins/docker-buildx" &&
+    ln -sf "$docker" "$prefix/bin" && ln -sf "$compose" "$prefix/cli-plugins" && echo "$prefix"
+}

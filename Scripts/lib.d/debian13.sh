@@ -85,3 +85,17 @@ debian13_restic() {
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's restic" >&2; return 1; }
   echo "$prefix/restic"
 }
+
+# debian13_clients: prints a directory with Docker's client in `bin`, and buildx and Compose in `cli-plugins`.
+debian13_clients() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-clients
+  mkdir -p "$prefix/bin"
+  (
+    flock 9 || exit
+    [ ! -d "$prefix/cli-plugins" ] || exit 0
+    usr=$prefix/root/usr
+    debian_unpack trixie "$prefix/root" docker-cli docker-buildx docker-compose && "$usr/bin/docker" -v >/dev/null &&
+      mv "$usr/bin/docker" "$prefix/bin" && mv "$usr/libexec/docker/cli-plugins" "$prefix" && rm -r "${prefix:?}/root"
+  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's Docker client" >&2; return 1; }
+  echo "$prefix"
+}
