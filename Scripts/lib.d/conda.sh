@@ -18,12 +18,15 @@ conda_clients() {
     buildx=$(conda_program docker-buildx) || return
   version=$(jq -r .version "${buildx%/bin/*}"/conda-meta/docker-buildx-*.json) || return
   mkdir -p "$prefix"/{bin,cli-plugins}
-  # This buildx reports the version 0.0.0, which is too old for Compose.
-  cat >"$prefix/buildx.$BASHPID" <<END
+  (
+    flock 9 || exit
+    # This buildx reports the version 0.0.0, which is too old for Compose.
+    cat >"$prefix/new" <<END
 #!/bin/sh
 [ "\$1" = docker-cli-plugin-metadata ] || exec '$buildx' "\$@"
 '$buildx' "\$@" | sed 's/v0.0.0+unknown/v$version/'
 END
-  chmod +x "$prefix/buildx.$BASHPID" && mv "$prefix/buildx.$BASHPID" "$prefix/cli-plugins/docker-buildx" &&
-    ln -sf "$docker" "$prefix/bin" && ln -sf "$compose" "$prefix/cli-plugins" && echo "$prefix"
+    chmod +x "$prefix/new" && mv "$prefix/new" "$prefix/cli-plugins/docker-buildx" &&
+      ln -sf "$docker" "$prefix/bin" && ln -sf "$compose" "$prefix/cli-plugins"
+  ) 9>"$prefix.lock" && echo "$prefix"
 }
