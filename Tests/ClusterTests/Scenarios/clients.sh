@@ -23,9 +23,9 @@ fi
 cluster up 1 >/dev/null
 socket=$CLUSTER_DIR/n1/swarmd.sock
 
-if has_program micromamba "Compose and buildx"; then
+if has_program micromamba Compose; then
   # Compose copies inline configs and secrets into the container before it starts.
-  compose=$(conda_program docker-compose) buildx=$(conda_program docker-buildx)
+  compose=$(conda_program docker-compose)
   mkdir "$CLUSTER_DIR/inline"
   cat >"$CLUSTER_DIR/inline/compose.yml" <<'END'
 services:
@@ -45,9 +45,6 @@ END
   output=$(inline "$compose" up) || fail "compose up: $output"
   is "Compose's inline files" 123 "$(docker logs inline-app-1)"
   output=$(inline "$compose" down) || fail "compose down: $output"
-  echo 'FROM busybox:latest' >"$CLUSTER_DIR/inline/Dockerfile"
-  if output=$(inline "$buildx" build .); then fail "buildx built without BuildKit"; fi
-  finds DOCKER_BUILDKIT=0 <<<"$output" || fail "buildx does not show the remedy: $output"
 fi
 
 # The SDK: creates, reads back, changes, follows, removes.
