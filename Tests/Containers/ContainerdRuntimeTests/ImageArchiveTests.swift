@@ -84,6 +84,56 @@ struct ImageArchiveTests {
         }
     }
 
+    static let mixes: [([String], [String])] = [
+        (["", "+gzip"], ["", ""]), (["+gzip", "", "+gzip"], ["", "", ""]), (["+gzip", "+zstd"], ["+gzip", "+zstd"]),
+        (["", "+gzip", "+zstd"], ["+gzip", "+gzip", "+zstd"]),
+    ]
+
+    @Test(arguments: mixes)
+    func `a saved image lists only plain or only compressed layers, and keeps its digest`(
+        stored: [String], listed: [String]
+    ) async throws {
+        let end = [UInt8](repeating: 0, count: 1024)
+        // Larger than one piece of a read.
+        let tars: [[UInt8]] = stored.indices.map { Self.text("f\($0)", String(repeating: "x", count: 1_500_000)) + end }
+        let diffIDs: [String] = tars.map(ContentWriter.digest(of:))
+        let names: [String] = stored.indices.map { "layer\($0)" }
+        let file = ImageFile(
+            architecture: MachineArchitecture.imageName, os: "linux", rootfs: .init(type: "layers", diffIDs: diffIDs))
+        var archive: [UInt8] = TarEncoder.file("c.json", content: try ImageService.encode(file))
+        archive += Self.text("manifest.json", #"[{"Config":"c.json","RepoTags":["mix:1"],"Layers":\#(names)}]"#)
+        for index in stored.indices {
+            let form = try #require(ImageLayout.Compression(rawValue: stored[index]))
+            archive += TarEncoder.file(names[index], content: try ImageLayout.compress(tars[index], form))
+        }
+        let folder: String = try Shell.run("mktemp -d /tmp/swarm-saved-XXXXXX")
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        try await Self.withService { service in
+            _ = try await service.load(RootFileSystemArchive.stream(archive + end))
+            let before = try await service.resolve("mix:1")
+            let saved = ByteStore()
+            try await service.save(["mix:1"]) { await saved.add($0) }
+            let bytes: [UInt8] = await saved.bytes
+            try Data(bytes).write(to: URL(filePath: folder + "/saved.tar"))
+            try Shell.run("tar -C \(folder) -xf \(folder)/saved.tar")
+            let manifest = try JSONValue(parsing: Array(try Shell.run("cat \(folder)/manifest.json").utf8))
+            let paths: [String] = manifest.elements.first?["Layers"]?.elements.compactMap(\.text) ?? []
+            try #require(paths.count == stored.count)
+            for (index, path) in paths.enumerated() {
+                let layer = Array(try #require(FileManager.default.contents(atPath: folder + "/" + path)))
+                #expect(Compressions.suffix(layer) == listed[index])
+                guard listed[index] != "+zstd" else { continue }
+                let plain: [UInt8] = listed[index].isEmpty ? layer : try Self.unpack(layer, piece: 1 << 20)
+                #expect(ContentWriter.digest(of: plain) == diffIDs[index])
+            }
+            #expect(try Shell.run("cat \(folder)/index.json").contains(before.targetDigest))
+            _ = try await service.remove("mix:1", force: false, users: [])
+            _ = try await service.load(RootFileSystemArchive.stream(bytes))
+            let after = try await service.resolve("mix:1")
+            #expect(after.id == before.id && after.targetDigest == before.targetDigest)
+        }
+    }
+
     private actor ByteStore {
         var bytes: [UInt8] = []
         func add(_ more: [UInt8]) { bytes += more }

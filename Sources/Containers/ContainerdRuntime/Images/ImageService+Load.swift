@@ -81,7 +81,13 @@ extension ImageService {
                 case .folder, .symbolicLink: continue
                 case .hardLink: contents.addLink(entry.name, to: entry.target)
                 case .file where entry.sizeBytes == 0 || Self.isNeedless(entry.name): continue
-                case .file: contents.add(try await store(entry, reader, writer), at: entry.name)
+                case .file:
+                    if let original = ConvertedLayer.original(of: entry.name), contents[original] != nil {
+                        // The layer as it was stored keeps the image's digest.
+                        contents.addLink(entry.name, to: original)
+                    } else {
+                        contents.add(try await store(entry, reader, writer), at: entry.name)
+                    }
                 }
             }
         } catch let error as SwarmError {
@@ -228,6 +234,7 @@ extension ImageService {
     ) async throws(SwarmError) {
         let content = ContentWriter(client: client, lease: "")
         var blobs: [String: Int64] = [:]
+        var converted: [String: ConvertedLayer] = [:]
         var archived: [ArchivedImage] = []
         var index = ImageIndex(mediaType: MediaType.ociIndex, manifests: [])
         for reference in references {
@@ -246,10 +253,12 @@ extension ImageService {
                 ]
             }
             index.manifests.append(target)
+            let conversions: [ConvertedLayer?] = try await ConvertedLayer.plan(manifest.layers, content)
+            for case let layer? in conversions { converted[layer.path] = layer }
             archived.append(
                 ArchivedImage(
                     config: Self.place(manifest.config), repoTags: tag.map { [$0.familiar] },
-                    layers: manifest.layers.map(Self.place)))
+                    layers: zip(conversions, manifest.layers).map { $0?.path ?? Self.place($1) }))
             for blob in [target, manifest.config] + manifest.layers { blobs[blob.digest] = blob.size }
         }
         do {
@@ -258,6 +267,9 @@ extension ImageService {
                 try await deliver(TarEncoder.header(entry))
                 try await content.stream(digest, to: deliver)
                 try await deliver(TarEncoder.padding(after: size))
+            }
+            for (_, layer) in converted.sorted(by: { $0.key < $1.key }) {
+                try await layer.send(from: content, to: deliver)
             }
             let files = [
                 ("index.json", try Self.encode(index)), ("manifest.json", try Self.encode(archived)),

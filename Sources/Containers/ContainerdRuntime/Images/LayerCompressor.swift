@@ -19,17 +19,27 @@ struct LayerCompressor: Sendable {
         guard try await isPlain(layer) else { return layer }
         let meter = ProgressMeter("Compressing", layer.shortID, total: layer.size, report: report)
         let written = try await writer.write(total: 0, expected: nil, labels: [:]) { sink in
-            let gzip = GzipDeflater()
-            for try await piece in Inflate.ifCompressed(writer.pieces(of: layer, taken: { await meter.advance($0) })) {
-                try await sink.write(BlockingWork.run { () throws(SwarmError) in try gzip.add(piece, isLast: false) })
-            }
-            // A cancelled stream ends early without an error.
-            try Task.checkCancellation()
-            try await sink.write(gzip.add([], isLast: true))
+            let plain = Inflate.ifCompressed(writer.pieces(of: layer, taken: { await meter.advance($0) }))
+            try await Self.deflate(plain) { try await sink.write($0) }
         }
         let isLabelledPlain: Bool = MediaType.compression(ofLayer: layer.mediaType) == MediaType.Compression.none
         guard isLabelledPlain || written.size < layer.size - layer.size / 50 else { return layer }
         return BlobDescriptor(mediaType: MediaType.ociLayer + "+gzip", digest: written.digest, size: written.size)
+    }
+
+    static func deflate(
+        _ plain: AsyncThrowingStream<[UInt8], any Error>, to deliver: @Sendable ([UInt8]) async throws -> Void
+    ) async throws {
+        let gzip = GzipDeflater()
+        for try await piece in plain {
+            let packed: [UInt8] = try await BlockingWork.run { () throws(SwarmError) in
+                try gzip.add(piece, isLast: false)
+            }
+            if !packed.isEmpty { try await deliver(packed) }
+        }
+        // A cancelled stream ends early without an error.
+        try Task.checkCancellation()
+        try await deliver(gzip.add([], isLast: true))
     }
 }
 
