@@ -114,7 +114,10 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("ContainerdAPI", .adapter, [], grpc),
         Module(
             "ContainerdRuntime", .adapter,
-            ["Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib", "CDI"],
+            [
+                "Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib", "CDI",
+                "BuildPlanning",
+            ],
             grpc + nio + [
                 nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque,
                 // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.

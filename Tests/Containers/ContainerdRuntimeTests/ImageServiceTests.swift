@@ -139,10 +139,4 @@ enum RootFileSystemArchive {
         #expect(chain[0] == first)
         #expect(chain[1] == ContentWriter.digest(of: Array("\(first) \(second)".utf8)))
     }
-
-    @Test func `changes that are no Dockerfile lines are refused`() {
-        #expect(throws: SwarmError.self) { try DockerfileChanges.apply(["NONSENSE x"]) }
-        #expect(throws: SwarmError.self) { try DockerfileChanges.apply(["CMD"]) }
-        #expect(throws: SwarmError.self) { try DockerfileChanges.apply(["CMD [\"sh\""]) }
-    }
 }

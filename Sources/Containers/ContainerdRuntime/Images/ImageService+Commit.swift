@@ -8,10 +8,10 @@ import SwiftProtobuf
 
 extension ImageService {
     /// Makes an image of what a container has changed, on top of the image that it was made from.
-    /// - Parameter configuration: of the new image, as a whole.
+    /// - Parameter changed: the configuration of the new image, as a whole.
     /// - Returns: the image's id.
     func commit(
-        _ containerID: String, of imageID: String, _ wish: ImageCommit, _ configuration: ImageConfiguration
+        _ containerID: String, of imageID: String, _ wish: ImageCommit, _ changed: ChangedConfiguration
     ) async throws(SwarmError) -> String {
         var name: String?
         if let reference = wish.reference { name = try Self.canonicalName(reference) }
@@ -29,6 +29,7 @@ extension ImageService {
                 try await self.difference(of: containerID, image.topChainID, writer)
             }
             let now = Timestamp(nanoseconds: Self.wallClock()).description
+            let configuration: ImageConfiguration = changed.configuration
             (file.created, file.author, file.config) = (now, wish.author, configuration)
             file.parent = base.config.digest
             file.rootfs.diffIDs.append(diffID)
@@ -37,7 +38,7 @@ extension ImageService {
             file.history?.append(
                 .init(created: now, createdBy: command, author: wish.author, comment: wish.comment))
             let layers = base.layers + [layer]
-            let target = try await self.storeManifest(file, layers, writer)
+            let target = try await self.storeManifest(try changed.encode(file), file.rootfs.diffIDs, layers, writer)
             try await self.keepingReserve("the commit") { [diffIDs = file.rootfs.diffIDs] () throws(SwarmError) in
                 try await self.unpack(layers, diffIDs: diffIDs, lease: lease)
             }
@@ -116,13 +117,13 @@ extension ContainerdRuntimeService {
     package func commit(_ containerID: String, _ wish: ImageCommit) async throws(SwarmError) -> String {
         let record = try table.record(of: containerID)
         let image = try await images.resolve(record.imageID)
-        let configuration = try DockerfileChanges.apply(wish.changes, to: wish.configuration)
-            .merged(over: Self.configuration(of: record, image.configuration))
+        let changed = try ChangedConfiguration(
+            wish.changes, to: wish.configuration.merged(over: Self.configuration(of: record, image.configuration)))
         // What is being written would be torn.
         let mustPause = wish.pauses && table[containerID].isRunning
         if mustPause { try await pause(containerID) }
         do throws(SwarmError) {
-            let id = try await images.commit(containerID, of: record.imageID, wish, configuration)
+            let id = try await images.commit(containerID, of: record.imageID, wish, changed)
             if mustPause { try await unpause(containerID) }
             return id
         } catch {

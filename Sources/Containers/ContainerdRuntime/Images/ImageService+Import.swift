@@ -10,14 +10,14 @@ extension ImageService {
     /// Makes an image of one layer from a root file system tar, plain or compressed with gzip or zstd.
     /// - Parameters:
     ///   - reference: its name; nil for an image that is known by its id only.
-    ///   - changes: `CMD`, `ENTRYPOINT`, `ENV`, `WORKDIR`, `USER`, `LABEL`, `EXPOSE` lines of a Dockerfile.
+    ///   - changes: lines of a Dockerfile that change only the configuration.
     /// - Returns: the image's id.
     package func importRootFileSystem(
         _ archive: AsyncThrowingStream<[UInt8], any Error>, reference: String?, changes: [String]
     ) async throws(SwarmError) -> String {
         var name: String?
         if let reference { name = try Self.canonicalName(reference) }
-        let configuration = try DockerfileChanges.apply(changes)
+        let changed = try ChangedConfiguration(changes)
         return try await withLease { lease throws(SwarmError) in
             let writer = ContentWriter(client: self.client, lease: lease)
             let layer = try await self.storeLayer(archive, writer)
@@ -25,9 +25,9 @@ extension ImageService {
             let now = Timestamp(nanoseconds: Self.wallClock()).description
             var file = ImageFile(
                 created: now, architecture: ImagePlatform.host.architecture, os: "linux",
-                config: configuration, rootfs: .init(type: "layers", diffIDs: [diffID]))
+                config: changed.configuration, rootfs: .init(type: "layers", diffIDs: [diffID]))
             file.history = [.init(created: now, comment: "Imported from -")]
-            let target = try await self.storeManifest(file, [layer], writer)
+            let target = try await self.storeManifest(try changed.encode(file), [diffID], [layer], writer)
             try await self.unpack([layer], diffIDs: [diffID], lease: lease)
             try await self.putRecords([name ?? target.id], target.descriptor)
             return target.id
@@ -69,13 +69,6 @@ extension ImageService {
     }
 
     /// Stores a configuration and the manifest that binds it to its layers.
-    func storeManifest(
-        _ file: ImageFile, _ layers: [BlobDescriptor], _ writer: ContentWriter
-    ) async throws(SwarmError) -> (id: String, descriptor: BlobDescriptor) {
-        let bytes = try Self.encode(file)
-        return try await storeManifest(bytes, file.rootfs.diffIDs, layers, writer)
-    }
-
     func storeManifest(
         _ configuration: [UInt8], _ diffIDs: [String], _ layers: [BlobDescriptor], _ writer: ContentWriter
     ) async throws(SwarmError) -> (id: String, descriptor: BlobDescriptor) {

@@ -1,6 +1,6 @@
 # The verbs of `system`, and a container that joins networks.
 # shellcheck shell=bash disable=SC2154 # newest-client.sh defines `work`.
-# Some builders write a range of ports into an image, and this client parses only single ports.
+# An import may name a range of ports, and this client parses only single ports.
 succeeds create --name source busybox:latest true
 docker export source | succeeds import --change 'EXPOSE 7000-7001' - ranged:1
 succeeds run --detach --name lone --label spare --stop-signal KILL --publish-all --volume first:/data ranged:1 sleep 600
