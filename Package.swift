@@ -55,6 +55,8 @@ let grpc: [Target.Dependency] = [
     product("GRPCCore", "grpc-swift-2"), product("GRPCProtobuf", "grpc-swift-protobuf"),
     product("SwiftProtobuf", "swift-protobuf"),
 ]
+/// On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
+let grpcTransport = product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport")
 
 let nio: [Target.Dependency] = [product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio")]
 let nioHTTP = product("NIOHTTP1", "swift-nio")
@@ -118,11 +120,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
                 "Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib", "CDI",
                 "BuildPlanning",
             ],
-            grpc + nio + [
-                nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque,
-                // On Linux this product is only the transport's core, without TLS. See ContainerdTransport.
-                product("GRPCNIOTransportHTTP2TransportServices", "grpc-swift-nio-transport"),
-            ]),
+            grpc + nio + [nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque, grpcTransport]),
         Module("VolumeEngines", .adapter, ["SwarmModel", "HostSystem"]),
         Module("ImageBuilding", .adapter, ["BuildPlanning", "ContainerdRuntime"]),
     ],
@@ -162,11 +160,12 @@ let areas: KeyValuePairs<Area, [Module]> = [
             nio + [nioHTTP, metrics]),
         Module("Dashboard", .adapter, ["DockerAPI", "Compose"], nio + [nioHTTP]),
         Module("CDashboard", .c),
+        Module("BuildKitAPI", .adapter, ["ImageBuilding", "EngineHTTP"], grpc + nio + [grpcTransport]),
         Module(
             "SwarmDaemon", .adapter,
             [
                 "DNSServer", "Peering", "PeerRelay", "ImageBuilding", "Transport", "Persistence", "Diagnostics",
-                "Monitoring", "Dashboard", "VolumeEngines", "Edge",
+                "Monitoring", "Dashboard", "VolumeEngines", "Edge", "BuildKitAPI",
             ],
             nio + lifecycle + [tracing, nioHTTP, nioSSL, httpClient, logging, metrics]),
         Module("swarmd", .executable, ["SwarmDaemon", "CBuildInfo", "CCrashReport", "CDashboard"], [logging]),
@@ -302,7 +301,7 @@ let sourceTargets: [Target] = selected.map { module in
         case "ContainerdAPI", "OTLPMessages": generated
         // Beside the whole of Foundation, which gRPC brings, the compiler takes C's `stat` for now Glibc's and now
         // CoreFoundation's, by the order in which it happens to read the files.
-        case "ContainerdRuntime", "ImageBuilding": lenient + strict
+        case "ContainerdRuntime", "ImageBuilding", "BuildKitAPI": lenient + strict
         default: checked + strict
         }
     return switch module.tier {

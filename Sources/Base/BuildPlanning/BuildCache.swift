@@ -2,6 +2,8 @@ package import SwarmCore
 
 /// One stack's build cache on a node.
 package struct BuildCache: Sendable, Equatable {
+    package static let summary: String = "layers and cache mounts"
+
     package var name: String
     package var bytes: Int64
     package var lastUse: Timestamp

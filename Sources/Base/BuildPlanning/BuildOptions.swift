@@ -46,6 +46,11 @@ package struct BuildOptions: Sendable, Hashable {
 
     package init() {}
 
+    /// The files that may be the Dockerfile, in order of precedence.
+    package static func dockerfileNames(_ name: String) -> [String] {
+        [name] + (name == "Dockerfile" ? ["dockerfile", "Containerfile"] : [])
+    }
+
     package static func network(named name: String) throws(SwarmError) -> Network {
         guard !name.contains(":") else {
             throw .invalid("a build cannot use the network \(name.debugDescription): name a network, host or none")

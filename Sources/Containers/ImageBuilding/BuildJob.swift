@@ -13,15 +13,29 @@ package final class BuildJob: Sendable {
     let folder: String
     /// The cgroup of its `RUN` steps.
     let controlGroup: String
-    /// Set once the ignored files of an uploaded context are gone, which the Dockerfile may be among.
-    let dockerfile = Mutex<String?>(nil)
     private let room: BuildRoom
     private let place: AsyncPool.Place
+    private let inputs: Mutex<(dockerfile: String?, secrets: BuildSecrets, hasFinalContext: Bool)>
 
+    /// Replaces the file in the context.
+    package var dockerfile: String? {
+        get { inputs.withLock { $0.dockerfile } }
+        set { inputs.withLock { $0.dockerfile = newValue } }
+    }
+    package var secrets: BuildSecrets {
+        get { inputs.withLock { $0.secrets } }
+        set { inputs.withLock { $0.secrets = newValue } }
+    }
+    /// Whether the client's files are here, without the ignored ones. The Dockerfile may have been among those.
+    var hasFinalContext: Bool {
+        get { inputs.withLock { $0.hasFinalContext } }
+        set { inputs.withLock { $0.hasFinalContext = newValue } }
+    }
     var contextFolder: String { folder + "/context" }
 
     init(_ options: BuildOptions, _ settings: Builder.Settings, owner: PoolOwner, place: AsyncPool.Place) {
         (self.options, self.owner, self.place, room) = (options, owner, place, settings.room)
+        inputs = Mutex((nil, options.secrets, false))
         // It names a network namespace too, so it has the form of a container's ID.
         id = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
         folder = settings.directory + "/jobs/" + id.prefix(16)
@@ -41,18 +55,39 @@ package final class BuildJob: Sendable {
         }
     }
 
-    /// Unpacks an uploaded context, which may be compressed with gzip. Returns warnings.
-    package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
+    func makeContextFolder() throws(SwarmError) {
         try Files.makeFolder(contextFolder)
         unsafe chmod(contextFolder, 0o755)
-        let extractor = ContextExtractor(root: contextFolder)
-        var received: Int = 0
-        for try await bytes in Inflate.ifCompressed(archive) {
-            received += bytes.count
-            try await room.checkUpload(after: received)
-            try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
+    }
+
+    /// Unpacks an uploaded context, which may be compressed with gzip. Returns warnings.
+    package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
+        try await extract { extractor in
+            for try await bytes in Inflate.ifCompressed(archive) {
+                try await room.checkUpload(after: extractor.receivedBytes + bytes.count)
+                try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
+            }
+            try await BlockingWork.run { () throws(SwarmError) in try extractor.endArchive() }
         }
-        try await BlockingWork.run { () throws(SwarmError) in try extractor.finish() }
+    }
+
+    /// Writes a context that `send` passes on as single files. Returns warnings.
+    package func receiveFiles(
+        from send: (_ write: @escaping @Sendable ([ContextEvent]) async throws -> Void) async throws -> Void
+    ) async throws -> [String] {
+        try await extract { extractor in
+            try await send { [room] events in
+                try await room.checkUpload(after: extractor.receivedBytes)
+                try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(events) }
+            }
+        }
+    }
+
+    private func extract(_ fill: (ContextExtractor) async throws -> Void) async throws -> [String] {
+        try makeContextFolder()
+        let extractor = ContextExtractor(root: contextFolder)
+        try await fill(extractor)
+        try await BlockingWork.run { extractor.finish() }
         guard let name = extractor.renamed else { return [] }
         return ["names that are not UTF-8 are changed, and may replace each other: rename \(name.debugDescription)"]
     }

@@ -1,3 +1,4 @@
+package import BuildPlanning
 package import SwarmCore
 package import SwarmModel
 
@@ -14,8 +15,14 @@ package protocol BuildNode: Sendable {
     /// Creates a network namespace on the build's network, or with no link at all.
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     func closeNetwork(id: String) async
+    /// Fetches what the client has not sent with its request. It is called once the steps are known.
+    func supply(_ needs: BuildNeeds, to job: BuildJob) async throws
     /// Sends progress to the client.
-    func report(_ text: String) async throws
+    func report(_ progress: BuildProgress) async throws
+}
+
+extension BuildNode {
+    package func report(_ text: String) async throws { try await report(.output(text)) }
 }
 
 package struct BuiltImage: Sendable {

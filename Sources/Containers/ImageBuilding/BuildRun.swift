@@ -4,7 +4,6 @@ import LibCrypto
 import RegistryClient
 import SwarmCore
 import SwarmModel
-import Synchronization
 
 /// One build, from its context to an image in containerd.
 struct BuildRun {
@@ -28,7 +27,7 @@ struct BuildRun {
     func run() async throws -> BuiltImage {
         let context = try await context()
         var bases: [String: BuildImageStore.Image] = [:]
-        let known: String? = job.dockerfile.withLock { $0 }
+        let known: String? = job.dockerfile
         let text = if let known { known } else { try await dockerfile(in: context, &bases) }
         // A builder image gets the arguments as variables, which are in the text already.
         let arguments = options.arguments.filter { options.builderImage == nil || $0.key == "SOURCE_DATE_EPOCH" }
@@ -37,10 +36,11 @@ struct BuildRun {
         let documents = try await fetchImages(of: plan, into: &bases)
         let rights = BuildRights(usesHostNetwork: options.network == .host, forbidsHostPaths: node.forbidsHostPaths)
         let steps = try BuildSteps(plan, images: documents, rights: rights)
-        for warning in steps.warnings { try await node.report("Warning: \(warning)\n") }
-        if known == nil {
+        for warning in steps.warnings { try await node.report(.warning(warning)) }
+        if !job.hasFinalContext {
             try await BlockingWork.run { [options] () throws(SwarmError) in try context.removeIgnored(options) }
-            if options.remote == nil { job.dockerfile.withLock { $0 = text } }
+            try await node.supply(BuildNeeds(steps), to: job)
+            if options.remote == nil { (job.dockerfile, job.hasFinalContext) = (text, true) }
         }
         let environment = BuildEnvironment(
             job: job, node: node, workspace: workspace, context: context.tree, network: network,
@@ -83,7 +83,10 @@ struct BuildRun {
     }
 
     private func context() async throws -> BuildContext {
-        guard let remote = options.remote else { return BuildContext(root: job.contextFolder) }
+        guard let remote = options.remote else {
+            try job.makeContextFolder()
+            return BuildContext(root: job.contextFolder)
+        }
         let source = try GitSource(remote)
         try await node.report("Fetching \(source.reference) from \(source.shown)\n")
         let keepsGitFolder = ["1", "true"].contains(options.arguments["BUILDKIT_CONTEXT_KEEP_GIT_DIR"]?.lowercased())
@@ -102,9 +105,7 @@ struct BuildRun {
         -> String
     {
         guard let builder = options.builderImage else {
-            for name in [options.dockerfile]
-                + (options.dockerfile == "Dockerfile" ? ["dockerfile", "Containerfile"] : [])
-            {
+            for name in BuildOptions.dockerfileNames(options.dockerfile) {
                 if let text = try context.text(name, maximumBytes: Dockerfile.maximumBytes) { return text }
             }
             throw SwarmError(

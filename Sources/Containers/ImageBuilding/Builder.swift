@@ -144,7 +144,7 @@ package actor Builder {
             // One large write can pass the whole reserve between two looks.
             if FreeSpace(at: caches)?.isNearlyFull == true { failure.reason = .diskFull }
             if NodeMemory.kills > kills {
-                try? await node.report("Warning: the kernel has killed a process of this node for lack of memory\n")
+                try? await node.report(.warning("the kernel has killed a process of this node for lack of memory"))
             }
             result = .failure(failure)
         }

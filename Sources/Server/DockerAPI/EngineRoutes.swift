@@ -46,7 +46,6 @@ package struct EngineRoutes: Sendable {
         routes.addContainers(&router)
         routes.addImages(&router)
         routes.addVolumes(&router)
-        BuildKitRefusal.add(to: &router)
         FieldReview.add(to: &router, log: log)
         return router
     }

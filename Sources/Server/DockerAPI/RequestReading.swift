@@ -90,7 +90,11 @@ extension Request {
 
     /// The filters that have values; unknown keys are refused.
     package func filters(_ known: Set<String>) throws -> [String: [String]] {
-        let parsed = try QueryFilters.parse(value("filters") ?? "")
+        try Self.filters(value("filters") ?? "", known: known)
+    }
+
+    package static func filters(_ text: String, known: Set<String>) throws -> [String: [String]] {
+        let parsed = try QueryFilters.parse(text)
         for key in parsed.keys.sorted() where !known.contains(key) {
             throw SwarmError(.invalidArgument, "Invalid filter '\(key)'")
         }

@@ -138,6 +138,30 @@ package struct Router: Sendable {
         return response
     }
 
+    /// Runs work that was asked for on an upgraded connection, with the rights and the audit record of a route.
+    package func perform<Value>(
+        _ method: HTTPMethod, _ pattern: String, as principal: Principal, _ work: () async throws -> Value
+    ) async throws(APIError) -> Value {
+        var result: Result<Value, APIError> = .failure(APIError(.notFound, "page not found"))
+        guard let route = declarations.first(where: { $0.method == method && $0.pattern == pattern }) else {
+            return try result.get()
+        }
+        func serve() async -> RequestOutcome {
+            do {
+                try route.check(principal)
+                result = .success(try await work())
+                return RequestOutcome(response: Response(.ok), principal: principal)
+            } catch {
+                let failure: APIError = error as? APIError ?? describe(error)
+                result = .failure(failure)
+                return RequestOutcome(response: Response(failure.status), principal: principal, error: failure.message)
+            }
+        }
+        let attempt = RequestAttempt(route: route, identity: principal.identity, captures: [:], query: [])
+        if let auditor { _ = await auditor.audit(attempt, serve) } else { _ = await serve() }
+        return try result.get()
+    }
+
     private func dispatch(
         _ head: HTTPRequestHead, _ body: RequestBody, _ identity: Principal.Identity, _ matched: inout Declaration?
     ) async -> Response {

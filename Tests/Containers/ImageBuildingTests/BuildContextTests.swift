@@ -26,7 +26,7 @@ final class BuildContextTests {
     @discardableResult private func extract(_ entries: [UInt8]...) throws -> BuildContext {
         let extractor = ContextExtractor(root: root, maximumBytes: 10_000)
         for entry in entries { try extractor.receive(entry) }
-        try extractor.finish()
+        try extractor.endArchive()
         return BuildContext(root: root)
     }
 
@@ -40,6 +40,22 @@ final class BuildContextTests {
         #expect(isRefused("leads through a link") { try extract(link("up", to: "../outside"), file("up/a")) })
         #expect(isRefused("../outside") { try extract(link("b", to: "../outside/a", kind: .hardLink)) })
         #expect(throws: Never.self) { try self.extract(self.link("c", to: "../outside/c"), self.file("c")) }
+        #expect(Files.names(in: folder + "/outside").isEmpty)
+    }
+
+    @Test func `single files are checked like an archive's`() throws {
+        var link = TarEntry(name: "up", kind: .symbolicLink)
+        link.target = "../outside"
+        let extractor = ContextExtractor(root: root, maximumBytes: 3)
+        func open(_ file: UInt32, _ name: String) -> ContextEvent {
+            .open(file: file, TarEntry(name: name, kind: .file))
+        }
+        try extractor.receive([.entry(link), open(1, "a"), open(2, "b"), .data(file: 1, [1]), .data(file: 2, [2])])
+        try extractor.receive([.data(file: 1, [3]), .close(file: 1)])
+        #expect(Files.contents(root + "/a") == [1, 3] && Files.contents(root + "/b") == nil)
+        #expect(isRefused("../outside/a") { try extractor.receive([open(3, "../outside/a")]) })
+        #expect(isRefused("leads through a link") { try extractor.receive([open(3, "up/a")]) })
+        #expect(isRefused("larger than") { try extractor.receive([.data(file: 2, [4])]) })
         #expect(Files.names(in: folder + "/outside").isEmpty)
     }
 

@@ -28,6 +28,8 @@ package struct IgnoreRules: Sendable {
     }
 
     private var rules: [Rule] = []
+    /// Without comments, spaces around them, or needless slashes and dots.
+    package private(set) var patterns: [String] = []
 
     package init(_ text: String) {
         self.init(patterns: text.split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }.map(String.init))
@@ -45,7 +47,9 @@ package struct IgnoreRules: Sendable {
             let parts = names.flatMap { name -> [Glob?] in
                 name == "**" ? [nil] : name.hasPrefix("**") ? [nil, Glob(String(name))] : [Glob(String(name))]
             }
-            if !parts.isEmpty { rules.append(Rule(parts: parts, isException: isException)) }
+            guard !parts.isEmpty else { continue }
+            rules.append(Rule(parts: parts, isException: isException))
+            self.patterns.append((isException ? "!" : "") + names.joined(separator: "/"))
         }
     }
 

@@ -4,13 +4,15 @@ import Glibc
 import SwarmCore
 import Synchronization
 
-/// Unpacks an untrusted tar archive into an empty folder that nothing else writes to.
+/// Unpacks an untrusted tar archive, or single files, into an empty folder that nothing else writes to.
 ///
 /// A symbolic link may point anywhere, as in an image. Nothing is written through one.
 final class ContextExtractor: Sendable {
     private struct State {
         var decoder = TarDecoder(headersMax: 2 * BuildOptions.maximumContextEntries)
         var open: TreeWriter.PendingFile?
+        /// The single files that are not complete yet.
+        var files: [UInt32: TreeWriter.PendingFile] = [:]
         var folders: [TarEntry] = []
         var receivedBytes: Int64 = 0
         var entries = 0
@@ -26,7 +28,11 @@ final class ContextExtractor: Sendable {
         (self.root, self.maximumBytes) = (root, maximumBytes)
     }
 
-    deinit { try? state.withLock { $0.open }?.close(isComplete: false) }
+    deinit {
+        for file in state.withLock({ [$0.open] + Array($0.files.values) }) { try? file?.close(isComplete: false) }
+    }
+
+    var receivedBytes: Int { Int(state.withLock { $0.receivedBytes }) }
 
     /// An entry whose name was not UTF-8, and so has changed.
     var renamed: String? { state.withLock { $0.renamed } }
@@ -39,13 +45,31 @@ final class ContextExtractor: Sendable {
                 switch event {
                 case .skipped(let name): _ = try TarEntry.confined(name)
                 case .data(let data): try state.open?.write(data)
-                case .entry(let entry): try add(entry.confined(keepingSymbolicLinks: true), &state)
+                case .entry(let entry):
+                    try state.open.take()?.close(isComplete: true)
+                    state.open = try add(entry, &state)
                 }
             }
         }
     }
 
-    func finish() throws(SwarmError) {
+    func receive(_ events: [ContextEvent]) throws(SwarmError) {
+        try state.withLock { state throws(SwarmError) in
+            for event in events {
+                switch event {
+                case .entry(let entry): try add(entry, &state)?.close(isComplete: true)
+                case .open(let file, let entry): state.files[file] = try add(entry, &state)
+                case .data(let file, let bytes):
+                    state.receivedBytes += Int64(bytes.count)
+                    guard state.receivedBytes <= maximumBytes else { throw BuildOptions.contextTooLarge }
+                    try state.files[file]?.write(bytes)
+                case .close(let file): try state.files.removeValue(forKey: file)?.close(isComplete: true)
+                }
+            }
+        }
+    }
+
+    func endArchive() throws(SwarmError) {
         try state.withLock { state throws(SwarmError) in
             try state.open.take()?.close(isComplete: true)
             // Docker's client ends without padding when it adds a Dockerfile from outside the context.
@@ -53,17 +77,21 @@ final class ContextExtractor: Sendable {
             guard (try? state.decoder.receive(padding))?.isEmpty == true, state.decoder.isWhole else {
                 throw SwarmError(.invalidArgument, "the build context is not a tar archive, or it ends early")
             }
-            for folder in state.folders { writer.setTime(of: folder) }
         }
     }
 
-    private func add(_ entry: TarEntry, _ state: inout State) throws(SwarmError) {
-        try state.open.take()?.close(isComplete: true)
+    func finish() {
+        for folder in state.withLock({ $0.folders }) { writer.setTime(of: folder) }
+    }
+
+    /// Returns the file to fill, if the entry is one.
+    private func add(_ untrusted: TarEntry, _ state: inout State) throws(SwarmError) -> TreeWriter.PendingFile? {
+        let entry: TarEntry = try untrusted.confined(keepingSymbolicLinks: true)
         state.entries += 1
         guard entry.sizeBytes <= maximumBytes, state.entries <= BuildOptions.maximumContextEntries else {
             throw BuildOptions.contextTooLarge
         }
-        guard !entry.name.isEmpty else { return }
+        guard !entry.name.isEmpty else { return nil }
         // The later steps of a build open files by their whole path.
         guard root.utf8.count + 1 + entry.name.utf8.count < PATH_MAX else { throw refusal(entry.name, "is too long") }
         if entry.name.unicodeScalars.contains("\u{FFFD}") { state.renamed = entry.name }
@@ -74,8 +102,8 @@ final class ContextExtractor: Sendable {
         if entry.kind == .hardLink, try kind(of: entry.target) != S_IFREG || entry.target == entry.name {
             throw refusal(entry.name, "is a hard link to something that is not a file of the context")
         }
-        state.open = try writer.add(entry)
         if entry.kind == .folder { state.folders.append(entry) }
+        return try writer.add(entry)
     }
 
     /// Nil if nothing has that name yet.

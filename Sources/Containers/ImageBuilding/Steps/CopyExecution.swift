@@ -67,7 +67,7 @@ struct CopyExecution {
             try tree.status(path) == nil
         else { return }
         try await build.node.report(
-            "Warning: the new folder \(FileTree.joined(path)) gets mode 755. Newer BuildKit applies --chmod to it\n")
+            .warning("the new folder \(FileTree.joined(path)) gets mode 755. Newer BuildKit applies --chmod to it"))
     }
 
     private mutating func gather(_ item: CopyStep.Item) async throws -> [(files: FileSelection, unpacks: Bool)] {
@@ -116,7 +116,7 @@ struct CopyExecution {
         let kept = matches.filter { $0.top.status.isDirectory || !rules.excludes($0.top.name.description) }
         if kept.count < matches.count {
             try await build.node.report(
-                "Warning: --exclude drops files that the wildcard matches. BuildKit copies them\n")
+                .warning("--exclude drops files that the wildcard matches. BuildKit copies them"))
         }
         return kept
     }

@@ -10,7 +10,7 @@ struct RunMounts {
     /// The layers of each mount that has `from=`.
     let sources: [Layers?]
 
-    private var secrets: [String: [UInt8]] { build.options.secrets.values }
+    private var secrets: [String: [UInt8]] { build.job.secrets.values }
 
     /// What the step's result depends on. As in BuildKit, the contents of caches and secrets do not count.
     func inputs() async throws -> [String] {
@@ -84,7 +84,7 @@ struct RunMounts {
             flags.append("--volume=\(scratch.root)/pipes:\(RunStep.scriptFolder):ro")
         }
         if step.mounts.contains(where: { $0.kind == .ssh }) {
-            try await build.node.report("Warning: the step runs without an ssh agent, which cannot be forwarded\n")
+            try await build.node.report(.warning("the step runs without an ssh agent, which cannot be forwarded"))
         }
         return flags
     }

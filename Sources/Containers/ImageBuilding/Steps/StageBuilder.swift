@@ -45,7 +45,7 @@ struct StageBuilder {
                 let title =
                     (all.count > 1 ? "[\(place + 1)/\(all.count)] " : "")
                     + "STEP \(number + 1)/\(stage.steps.count): \(step.text.prefix(500))"
-                try await build.node.report(title + "\n")
+                try await build.node.report(.step(title: title))
                 guard number > 0 else { continue }
                 let before = madeCount
                 do { try await add(step, to: &result, isLast: number == stage.steps.count - 1) } catch {
@@ -110,7 +110,7 @@ struct StageBuilder {
     private mutating func reuse(_ key: String, _ result: inout Result) async throws -> Bool {
         guard build.options.usesCache, let id = cache.image(for: key) else { return false }
         try await take(id, into: &result)
-        try await build.node.report("--> Using cache \(id.prefix(12))\n")
+        try await build.node.report(.layer(id: id, isCached: true))
         return true
     }
 
@@ -130,7 +130,7 @@ struct StageBuilder {
         try cache.remember(id, for: key)
         madeCount += 1
         try await take(id, into: &result)
-        try await build.node.report("--> \(id.prefix(12))\n")
+        try await build.node.report(.layer(id: id, isCached: false))
     }
 
     private mutating func take(_ id: String, into result: inout Result) async throws {

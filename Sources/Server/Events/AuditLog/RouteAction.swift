@@ -46,6 +46,8 @@ package struct RouteAction: Sendable, Equatable {
         "POST /swarmd/admission/review", "POST /swarmd/image-review", "POST /swarmd/image-availability",
         "POST /swarmd/mounts/review", "POST /swarmd/rehearsal", "POST /swarmd/containers/{id}/resize",
         "POST /swarmd/volume-comparison", "POST /swarmd/stacks/{name}/check", "POST /swarmd/stacks/{name}/plan",
+        // Each build and prune on these connections gets the record of its classic route.
+        "POST /grpc", "POST /session",
         // A sign-in that succeeds is recorded as the creation of its token.
         "POST /swarmd/sign-in/{name}/start", "POST /swarmd/sign-in/{name}/finish",
     ]

@@ -1,3 +1,4 @@
+import BuildKitAPI
 import EngineHTTP
 import ImageBuilding
 import SwarmNode
@@ -5,6 +6,7 @@ import SwarmNode
 /// Builds images from Dockerfiles.
 struct BuildFeature: DaemonFeature {
     private let builder: Builder
+    private let sessions = Sessions()
 
     init(_ node: NodeParts) {
         let context: NodeContext = node.context
@@ -14,5 +16,9 @@ struct BuildFeature: DaemonFeature {
 
     func start(on host: DaemonHost) async { builder.offerCaches() }
 
-    func addRoutes(to router: inout Router, _ api: NodeAPI) { BuildRoutes.add(to: &router, builder, api) }
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
+        BuildRoutes(builder: builder, sessions: sessions, api: api).add(to: &router)
+        BuildCacheRoutes.add(to: &router, builder, api)
+        BuildKitRoutes(builder: builder, sessions: sessions, api: api, classic: router).add(to: &router)
+    }
 }

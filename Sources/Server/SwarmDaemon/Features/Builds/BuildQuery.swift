@@ -9,7 +9,7 @@ struct BuildQuery {
 
     /// Docker's parameters that have no effect here, with the values that ask for nothing, and the reason.
     private static let ineffective: [(names: [String], neutral: Set<String>, reason: String)] = [
-        (["cachefrom"], ["null", "[]"], "builds use only this node's cache"),
+        (["cachefrom", "cacheto"], ["null", "[]"], "builds use only this node's cache"),
         (["cpushares", "cpuperiod", "cpuquota"], ["0"], "RUN steps have no CPU limit"),
         (["cpusetcpus", "cpusetmems"], [], "RUN steps may use every CPU and memory node"),
         (["memswap"], ["0"], "only memory can be limited"),
@@ -68,8 +68,11 @@ struct BuildQuery {
     }
 
     private func checkSupported(_ architecture: String) throws(SwarmError) {
-        guard value("version") != "2" else { throw Self.invalid("BuildKit is not supported: set DOCKER_BUILDKIT=0") }
-        guard !isOn("squash"), value("outputs") == nil else {
+        // Docker's client before 23 asks in this way if it is told to use BuildKit.
+        guard !["client-session", "upload-request"].contains(value("remote")) else {
+            throw Self.invalid("the context must be in the request: unset DOCKER_BUILDKIT, or use a client with buildx")
+        }
+        guard !isOn("squash"), ["null", "[]"].contains(value("outputs") ?? "null") else {
             throw Self.invalid("squash and outputs are not supported")
         }
         let own = Platform.normalized(architecture: architecture)

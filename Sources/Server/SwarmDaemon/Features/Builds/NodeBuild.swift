@@ -1,7 +1,6 @@
 import Admission
+import BuildKitAPI
 import BuildPlanning
-import EngineHTTP
-import FoundationEssentials
 import HostSystem
 import ImageBuilding
 import NameService
@@ -12,37 +11,44 @@ import SwarmNode
 
 /// Gives one build its base images, its network and its client.
 struct NodeBuild: BuildNode {
-    let api: NodeAPI
-    let permit: BuildPermit
-    let stack: String?
-    let owner: PoolOwner
-    /// Nil for the default bridge.
-    let networkID: String?
-    /// Nil on a node that is no manager.
-    let requirements: ImageRequirements?
-    /// Nil for a caller without a stack limit.
-    let ownership: ImageOwnership?
+    let build: AdmittedBuild
     let logins: RegistryLoginTable
-    /// Nil if the client wants no progress.
-    let writer: BodyWriter?
+    /// Nil if the request has all that the client can give.
+    let session: SessionInputs?
+    let send: @Sendable (BuildProgress) async throws -> Void
 
-    var forbidsHostPaths: Bool { permit.forbidsHostPaths }
-    var forbidsHostNetwork: Bool { permit.forbidsHostNetwork }
+    var forbidsHostPaths: Bool { build.permit.forbidsHostPaths }
+    var forbidsHostNetwork: Bool { build.permit.forbidsHostNetwork }
+    private var api: NodeAPI { build.api }
+    private var stack: String? { build.options.stack }
 
-    static func message(_ text: String) -> String { "{\"stream\":\(JSONString.quoted(text))}\r\n" }
+    func report(_ progress: BuildProgress) async throws { try await send(progress) }
 
-    func report(_ text: String) async throws { try await writer?.write(Self.message(text)) }
+    func supply(_ needs: BuildNeeds, to job: BuildJob) async throws {
+        for warning in try await session?.supply(needs, to: job) ?? [] { try await report(.warning(warning)) }
+    }
+
+    /// A public image needs no login, so a broken credential helper only warns.
+    private func registryAuth(for image: String) async throws -> String? {
+        if let header = logins.header(for: image) { return header }
+        guard let domain = ImageReference(image)?.domain else { return nil }
+        do throws(SwarmError) {
+            return try await session?.login(for: domain).flatMap(RegistryLoginTable.header(username:secret:))
+        } catch {
+            try await report(.warning("\(image) is pulled without a login: \(error)"))
+            return nil
+        }
+    }
 
     func baseImage(_ name: String, pulls: Bool) async throws -> String {
         // Before any registry is called.
-        if let requirements, !requirements.isEmpty { try requirements.checkReference(name) }
+        if let requirements = build.requirements, !requirements.isEmpty { try requirements.checkReference(name) }
         let isPresent = (try? await api.images.image(name)) != nil
         if pulls || !isPresent {
             try await report("Pulling \(name)\n")
             do {
-                let steps = PullOwner.local.withValue(owner) {
-                    api.images.pull(name, registryAuth: logins.header(for: name))
-                }
+                let login: String? = try await registryAuth(for: name)
+                let steps = PullOwner.local.withValue(build.owner) { api.images.pull(name, registryAuth: login) }
                 for try await step in steps where step.current == nil {
                     try await report((step.id.map { $0 + ": " } ?? "") + step.status + "\n")
                 }
@@ -55,12 +61,12 @@ struct NodeBuild: BuildNode {
         return try await api.admit(request).image
     }
 
-    func rule(forImage reference: String) -> ImageRule? { ownership?.rule(for: [reference]) }
+    func rule(forImage reference: String) -> ImageRule? { build.ownership?.rule(for: [reference]) }
 
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     {
         try await api.node.standalone.openSandbox(
-            id, on: isConnected ? networkID ?? "bridge" : nil, stack: stack, egress: permit.egressList)
+            id, on: isConnected ? build.networkID ?? "bridge" : nil, stack: stack, egress: build.permit.egressList)
         let search = api.node.context.ports.network.hostResolver().search
         return (
             api.facts.namespaceDirectory + "/" + id, DNSConfig().resolverFile(isOnOverlay: true, searchDomains: search)
@@ -68,35 +74,4 @@ struct NodeBuild: BuildNode {
     }
 
     func closeNetwork(id: String) async { await api.node.standalone.closeSandbox(id) }
-}
-
-/// The client's registry logins, from the header `X-Registry-Config`.
-struct RegistryLoginTable: Sendable {
-    private struct Login: Codable, Sendable {
-        var username: String?
-        var password: String?
-        var auth: String?
-        var identitytoken: String?
-        var registrytoken: String?
-    }
-
-    private var logins: [String: Login] = [:]
-
-    /// As in Docker, a header that cannot be read counts as empty.
-    init(header: String?) {
-        var text = (header ?? "").replacing("-", with: "+").replacing("_", with: "/")
-        text += String(repeating: "=", count: -text.utf8.count & 3)
-        let all = Data(base64Encoded: text).flatMap { try? JSONDecoder().decode([String: Login].self, from: $0) }
-        for (server, login) in all ?? [:] {
-            let host = URLParts(server).authority
-            logins[host == "index.docker.io" ? ImageReference.defaultDomain : String(host)] = login
-        }
-    }
-
-    /// The `X-Registry-Auth` header for an image's registry.
-    func header(for image: String) -> String? {
-        guard let domain = ImageReference(image)?.domain, let login = logins[domain] else { return nil }
-        return try? JSONEncoder().encode(login).base64EncodedString().replacing("+", with: "-").replacing(
-            "/", with: "_")
-    }
 }

@@ -1,0 +1,83 @@
+import BuildPlanning
+import GRPCCore
+import SwarmCore
+
+/// Joins the calls of one build, which a client makes at the same time and so in any order.
+///
+/// `Solve` lasts as long as the build. `Status` takes its progress. On the bridge, the client says what to build, and
+/// then returns.
+actor ClientBuild {
+    enum Call: Hashable { case solve, status, frontend, `return` }
+
+    /// For the client's other calls.
+    private static let patience: Duration = .seconds(60)
+
+    private var seen: Set<Call> = []
+    private var frontend: WireFrontendCall?
+    private var failure: String?
+    private var watcher: RPCWriter<WireStatus>?
+    private var vertices = ProgressVertices(seed: (0..<24).map { _ in .random(in: .min ... .max) })
+    private let returned = AsyncStream<Void>.makeStream()
+    private let watched = AsyncStream<Void>.makeStream()
+    private let ended = AsyncStream<Void>.makeStream()
+
+    func begin(_ call: Call) throws(SwarmError) {
+        guard seen.insert(call).inserted else {
+            throw SolveTranslation.refusal("a second \(call) call for one build", "Build from a Dockerfile")
+        }
+    }
+
+    func keep(_ call: WireFrontendCall) throws(SwarmError) {
+        try SolveTranslation.check(call)
+        try begin(.frontend)
+        frontend = call
+    }
+
+    func finishBridge(_ result: WireReturn) throws(SwarmError) {
+        try begin(.return)
+        failure = result.hasFailure ? result.failure.message : nil
+        returned.continuation.finish()
+    }
+
+    /// Nil if the client only asked for the capabilities.
+    func frontendCall() async throws -> WireFrontendCall? {
+        try await Self.wait(for: returned.stream, "say what to build")
+        if let failure { throw SwarmError(.unknown, failure) }
+        return frontend.take()
+    }
+
+    /// Returns when the build has ended.
+    func watch(_ writer: RPCWriter<WireStatus>) async throws {
+        try begin(.status)
+        watcher = writer
+        watched.continuation.finish()
+        for await _ in ended.stream {}
+        watcher = nil
+    }
+
+    func awaitWatcher() async throws { try await Self.wait(for: watched.stream, "ask for the build's progress") }
+
+    /// Waits while the client does not read.
+    func report(_ progress: BuildProgress, at time: Timestamp) async throws {
+        let status: WireStatus = vertices.status(of: progress, at: time)
+        if status != WireStatus() { try await watcher?.write(status) }
+    }
+
+    func end(failure: String?, at time: Timestamp) async {
+        let status: WireStatus = vertices.end(failure: failure, at: time)
+        if status != WireStatus() { try? await watcher?.write(status) }
+        frontend = nil
+        ended.continuation.finish()
+    }
+
+    private static func wait(for event: AsyncStream<Void>, _ action: String) async throws {
+        try await firstToEnd(
+            { for await _ in event {} },
+            {
+                try await Task.sleep(for: patience)
+                throw SwarmError(
+                    .deadlineExceeded, "cannot build: the client did not \(action) in \(patience.components.seconds) s")
+            })
+        try Task.checkCancellation()
+    }
+}

@@ -1,0 +1,109 @@
+import BuildPlanning
+import GRPCCore
+import HostSystem
+import ImageBuilding
+import SwarmCore
+import SwarmModel
+import Synchronization
+
+/// Answers the calls of one connection. Its builds are unknown to all others.
+final class ControlCalls: Sendable {
+    /// The client's calls may come after their build has ended, so only the oldest builds are forgotten.
+    static let buildsMax: Int = 256
+
+    let backend: any BuildBackend
+    let principal: Principal
+    let sessions: Sessions
+    private let builds: Mutex<[(reference: String, build: ClientBuild)]> = Mutex([])
+    /// Compose asks for the builds of all services at once, which may be more than the node accepts from one caller.
+    private let turns = AsyncPool(
+        PoolLimits(
+            "builds of this client", places: 5, share: 2, reserved: 0, queue: ControlCalls.buildsMax,
+            wait: .seconds(Builder.maximumHours * 3600), hold: nil))
+
+    init(backend: any BuildBackend, principal: Principal, sessions: Sessions) {
+        (self.backend, self.principal, self.sessions) = (backend, principal, sessions)
+    }
+
+    /// Without labels, buildx pushes by itself, and refuses lists of platforms and attestations.
+    var workers: WireWorkers {
+        let platform: WireWorkers.Platform = .with { ($0.os, $0.architecture) = ("linux", backend.architecture) }
+        return .with { $0.workers = [.with { ($0.id, $0.platforms) = ("swarmd", [platform]) }] }
+    }
+
+    /// buildx silently drops a kind of cache that is not listed, and the user would get no warning.
+    static let capabilities: WireCapabilities = .with { all in
+        func list(_ ids: String...) -> [WireCapabilities.Capability] {
+            ids.map { id in .with { ($0.id, $0.isEnabled) = (id, true) } }
+        }
+        all.gateway = list("solve.base", "return", "proto.refarray")
+        all.solver = list("exporter.multiple", "gc.freespacefilter", "cache.gha", "cache.s3")
+    }
+
+    func build(_ reference: String) throws(SwarmError) -> ClientBuild {
+        guard (1...128).contains(reference.utf8.count) else {
+            throw SwarmError(.invalidArgument, "cannot build: the reference of a build must have 1 to 128 bytes")
+        }
+        return builds.withLock { builds in
+            if let known = builds.first(where: { $0.reference == reference }) { return known.build }
+            let build = ClientBuild()
+            builds = builds.suffix(Self.buildsMax - 1) + [(reference, build)]
+            return build
+        }
+    }
+
+    func solve(_ solve: WireSolve) async throws -> WireSolved {
+        let build: ClientBuild = try build(solve.reference)
+        try await build.begin(.solve)
+        do {
+            let solved: WireSolved = try await run(build, solve)
+            await build.end(failure: nil, at: backend.now())
+            return solved
+        } catch {
+            await build.end(failure: ControlServer.message(of: error), at: backend.now())
+            throw error
+        }
+    }
+
+    private func run(_ build: ClientBuild, _ solve: WireSolve) async throws -> WireSolved {
+        let direct: WireFrontendCall = .with {
+            ($0.graph, $0.frontend, $0.options) = (solve.graph, solve.frontend, solve.options)
+        }
+        let usesBridge: Bool = solve.frontend.isEmpty && solve.graph.isEmpty
+        guard let call = usesBridge ? try await build.frontendCall() : direct else { return WireSolved() }
+        try await build.awaitWatcher()
+        let report: @Sendable (BuildProgress) async throws -> Void = { [backend] in
+            try await build.report($0, at: backend.now())
+        }
+        let order: Result<BuildOrder, SwarmError>
+        do { order = .success(try await self.order(SolveTranslation(solve, call), session: solve.session)) } catch {
+            order = .failure(error)
+        }
+        let turn: AsyncPool.Place = try await turns.wait(for: principal.poolOwner)
+        defer { turn.release() }
+        try await report(.step(title: "[internal] load the Dockerfile, base images and context"))
+        let image: BuiltImage = try await backend.build(order, report: report)
+        // Scripts look for these words in BuildKit's output.
+        let names: [String] = try order.get().query.filter { $0.name == "t" }.map(\.value)
+        for title in ["writing image \(image.id)"] + names.map({ "naming to \($0)" }) {
+            try await report(.step(title: title))
+        }
+        var solved = WireSolved()
+        solved.results = ["containerimage.digest": image.id, "containerimage.config.digest": image.id]
+        solved.results["image.name"] = names.isEmpty ? nil : names.joined(separator: ",")
+        return solved
+    }
+
+    private func order(_ translation: SolveTranslation, session id: String) async throws(SwarmError) -> BuildOrder {
+        func folder(_ name: String?) async throws(SwarmError) -> SessionInputs.Folder? {
+            guard let name else { return nil }
+            return .init(
+                name: name, session: try await sessions.session(translation.sessions[name] ?? id, of: principal))
+        }
+        let inputs = SessionInputs(
+            session: try await sessions.session(id, of: principal),
+            dockerfileFolder: try await folder(translation.folders.dockerfile),
+            contextFolder: try await folder(translation.folders.context), upload: translation.upload)
+        return BuildOrder(query: translation.query, inputs: inputs)
+    }
+}

@@ -1,0 +1,91 @@
+package import BuildPlanning
+package import ImageBuilding
+package import SwarmCore
+import SwarmModel
+import Synchronization
+
+/// Fetches one build's Dockerfile, context, secrets and logins from its client, each when it is needed.
+package struct SessionInputs: Sendable {
+    /// A folder that a client offers. Services with the same context share a session for it.
+    struct Folder: Sendable {
+        var name: String
+        var session: ClientSession
+    }
+
+    let session: ClientSession
+    /// Nil if the Dockerfile is in an archive or a repository.
+    var dockerfileFolder: Folder?
+    var contextFolder: Folder?
+    /// Names an archive on the client's standard input.
+    var upload: String?
+
+    /// Fetches what a build needs before it can be planned. Returns warnings.
+    package func prepare(_ job: BuildJob) async throws -> [String] {
+        try await refuse(agents: ["default"])
+        if let dockerfileFolder { job.dockerfile = try await dockerfile(job.options.dockerfile, in: dockerfileFolder) }
+        guard let upload else { return [] }
+        return try await session.upload(upload) { try await job.receive($0) }
+    }
+
+    /// As in BuildKit, only the files that the steps name are fetched. Returns warnings.
+    package func supply(_ needs: BuildNeeds, to job: BuildJob) async throws -> [String] {
+        try await refuse(agents: needs.agents)
+        for id in needs.secrets.sorted() where job.secrets.values[id] == nil {
+            if let value = try await session.secret(id) { try job.secrets.set(id, to: value) }
+        }
+        guard let folder = contextFolder, needs.paths?.isEmpty != true else { return [] }
+        let (rules, warnings) = try await ignoreRules(of: job.options.dockerfile, folder)
+        return try await warnings
+            + job.receiveFiles { write in
+                try await folder.session.copy(
+                    from: folder.name, paths: needs.paths?.sorted() ?? [], excluding: rules.patterns, to: write)
+            }
+    }
+
+    /// A login without a user name is an identity token.
+    package func login(for domain: String) async throws(SwarmError) -> (username: String, secret: String)? {
+        let host: String = domain == ImageReference.defaultDomain ? "registry-1.docker.io" : domain
+        guard let login = try await session.login(for: host), !login.secret.isEmpty else { return nil }
+        return (login.username, login.secret)
+    }
+
+    /// No option tells of `--ssh`, so the client is asked.
+    private func refuse(agents: Set<String>) async throws(SwarmError) {
+        for id in agents.sorted() where await session.hasAgent(id) {
+            throw SolveTranslation.refusal("--ssh", "Pass a key with --secret, and mount it in the step")
+        }
+    }
+
+    private func dockerfile(_ name: String, in folder: Folder) async throws -> String {
+        let names: [String] = BuildOptions.dockerfileNames(name)
+        let files: SmallFiles = try await read(names, in: folder)
+        for name in names { if let text = try files.text(name, maximumBytes: Dockerfile.maximumBytes) { return text } }
+        let remedy: String =
+            files.isBrokenLink(name)
+            ? "It is a link that leads out of its folder: name its target with -f" : "Add one, or name it with -f"
+        throw SwarmError(.invalidArgument, "Cannot locate specified Dockerfile: \(name). \(remedy)")
+    }
+
+    private func ignoreRules(of dockerfile: String, _ context: Folder) async throws -> (IgnoreRules, [String]) {
+        var warnings: [String] = []
+        let names: [String] = IgnoreRules.fileNames(dockerfile: dockerfile, usesBuilderImage: false)
+        for case (let name, let folder?) in zip(names, [dockerfileFolder, context]) {
+            let files: SmallFiles = try await read([name], in: folder)
+            if let text = try files.text(name, maximumBytes: IgnoreRules.maximumBytes) {
+                return (IgnoreRules(text), warnings)
+            }
+            if files.isBrokenLink(name) {
+                warnings.append("\(name) has no effect: it is a link that leads out of its folder. Make it a file")
+            }
+        }
+        return (IgnoreRules(""), warnings)
+    }
+
+    private func read(_ names: [String], in folder: Folder) async throws -> SmallFiles {
+        let files = Mutex(SmallFiles())
+        try await folder.session.copy(from: folder.name, paths: names) { events in
+            try files.withLock { try $0.receive(events) }
+        }
+        return files.withLock { $0 }
+    }
+}
