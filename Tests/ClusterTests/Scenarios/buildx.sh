@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Plain `docker build` and `docker compose up --build` on one node, with conda-forge's clients and with Debian 13's.
-# The node also serves its API with mutual TLS on port 2376.
+# The node also serves its API with TLS on port 2376.
 # shellcheck source=Tests/ClusterTests/Scenarios/lib/parts.sh
 source "$(dirname "$0")/lib/parts.sh"
 # shellcheck source=Scripts/lib.d/debian13.sh
@@ -9,23 +9,29 @@ has_program micromamba "builds through buildx" || exit 0
 declare -A client_folders=()
 for clients in conda debian13; do client_folders[$clients]=$("${clients}_clients"); done
 
-certificates=$scenario_dir/certificates registry=198.18.0.200:5000
-mkdir "$certificates"
+ca=$scenario_dir/ca registry=198.18.0.200:5000
+# certificate NAME [FLAGS...]: writes it to the folder of that name, as DOCKER_CERT_PATH needs it.
 certificate() {
+  mkdir "$scenario_dir/$1"
+  ln -s "$ca/cert.pem" "$scenario_dir/$1/ca.pem"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj "/CN=$1" \
-    -out "$certificates/$1.pem" -keyout "$certificates/$2.pem" "${@:3}" 2>/dev/null
+    -out "$scenario_dir/$1/cert.pem" -keyout "$scenario_dir/$1/key.pem" "${@:2}" 2>/dev/null
 }
-certificate ca ca-key
-signed=(-CA "$certificates/ca.pem" -CAkey "$certificates/ca-key.pem" -addext subjectAltName=IP:198.18.0.11)
-certificate server server-key "${signed[@]}"
-certificate cert key "${signed[@]}"
-export DAEMON_ARGS="--insecure-registry $registry --host tcp://198.18.0.11:2376 --tlsverify \
-  --tlscacert $certificates/ca.pem --tlscert $certificates/server.pem --tlskey $certificates/server-key.pem"
+certificate ca
+signed=(-CA "$ca/cert.pem" -CAkey "$ca/key.pem" -addext subjectAltName=IP:198.18.0.11)
+certificate server "${signed[@]}"
+export DAEMON_ARGS="--insecure-registry $registry --host tcp://198.18.0.11:2376 --tls --tlscacert $ca/cert.pem \
+  --tlscert $scenario_dir/server/cert.pem --tlskey $scenario_dir/server/key.pem"
 export DOCKER_HOST=unix://$CLUSTER_DIR/n1/swarmd.sock
 unset DOCKER_BUILDKIT DOCKER_CONTEXT "${!BUILDX_@}" "${!BUILDKIT_@}" "${!COMPOSE_@}"
 
 # docker ARGS...: the client runs outside the cluster, and finds the node through its environment.
 docker() { cluster client timeout 120 docker "$@"; }
+# over_tls NAME CMD...: CMD's client connects with a certificate for that name.
+over_tls() {
+  [ -d "$scenario_dir/$1" ] || certificate "$1" "${signed[@]}"
+  DOCKER_HOST=tcp://198.18.0.11:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$scenario_dir/$1 "${@:2}"
+}
 # with_clients NAME CHECK: calls CHECK in an empty folder, with those clients and without logins.
 with_clients() (
   clients=$1

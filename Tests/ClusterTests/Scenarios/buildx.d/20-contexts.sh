@@ -28,7 +28,8 @@ kinds() {
   python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("app/socket")'
   succeeds build -t through-buildx app
   ctl build -t through-swarmctl app >output 2>&1 || fail "swarmctl build: $(cat output)"
-  content through-buildx >buildx.list
+  # buildx lists a socket as an empty file, so the daemon cannot leave it out.
+  content through-buildx | grep -vF ./socket >buildx.list
   content through-swarmctl >swarmctl.list
   finds "^$(md5sum <app/large | cut -c -32) .*large" buildx.list || fail "the large file differs: $(cat buildx.list)"
   diff swarmctl.list buildx.list >output || fail "the images of swarmctl and buildx differ: $(cat output)"

@@ -1,5 +1,5 @@
 # Builds over TLS and ssh, from git, and with a registry that needs the client's login.
-# shellcheck shell=bash disable=SC2016,SC2154  # buildx.sh sets `clients`, `certificates` and `registry`
+# shellcheck shell=bash disable=SC2016,SC2154  # buildx.sh sets `clients` and `registry`
 servers=$(mktemp -d "$CLUSTER_DIR/servers-XXXXXX")
 cd "$servers" || exit
 trap stop_servers EXIT
@@ -53,8 +53,18 @@ transports() {
       is "the image" "$(<app/word)" "$(inside remote cat /word)"
     done
   }
-  DOCKER_HOST=tcp://198.18.0.11:2376 DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=$certificates over
+  over_tls admin over
   DOCKER_HOST=ssh://deploy@198.18.0.11 over
+}
+
+limited_key() {
+  local token
+  token=$(ctl token create -q --role deployer --stack keyed keyed-ci)
+  sed -i "s/^/restrict,command=\"SWARMCTL_TOKEN=$token swarmctl system dial-stdio\" /" "$servers/user.pub"
+  project app 'COPY Dockerfile /'
+  export DOCKER_HOST=ssh://deploy@198.18.0.11
+  refused '\[name\]' docker build -t rival_web app
+  succeeds build -t keyed_web app
 }
 
 repository() {
@@ -88,5 +98,6 @@ logins() {
 }
 
 with_each transports
+with_clients conda limited_key
 with_each repository
 with_each logins

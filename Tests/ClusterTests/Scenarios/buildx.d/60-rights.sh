@@ -1,22 +1,23 @@
 # Roles, stack limits, admission and the audit log apply to builds through buildx.
+# The callers have client certificates, because buildx does not send the `HttpHeaders` that hold a token.
 # shellcheck shell=bash disable=SC2154  # buildx.sh sets `clients`
 
 audit() { ctl audit --actor "$actor" --action image.build --format '{{.Result}} {{.Stack}} {{.Name}}' | paste -sd,; }
 has_last_build() { audit | finds site_web; }
 
 rights() {
-  local viewer deployer actor=$clients-ci
-  viewer=$(ctl token create -q --role viewer "$clients-viewer")
-  deployer=$(ctl token create -q --role deployer --stack site "$actor")
+  local actor=$clients-ci
+  ctl certificate-role set --role viewer viewer >/dev/null
+  ctl certificate-role set --role deployer --stack site "$actor" >/dev/null
   project app 'COPY Dockerfile /'
   project failing 'COPY missing /'
-  refused 'needs the right "build"' as "$viewer" docker build -t site_viewed app
-  refused '\[name\]' as "$deployer" docker build -t rival_web app
-  refused '\[host-network\]' as "$deployer" docker build -t site_host --network host app
-  refused 'missing' as "$deployer" docker build -t site_failing failing
-  as "$deployer" succeeds build -t site_web -t site/web:2 app
+  refused 'needs the right "build"' over_tls viewer docker build -t site_viewed app
+  refused '\[name\]' over_tls "$actor" docker build -t rival_web app
+  refused '\[host-network\]' over_tls "$actor" docker build -t site_host --network host app
+  refused 'missing' over_tls "$actor" docker build -t site_failing failing
+  over_tls "$actor" succeeds build -t site_web -t site/web:2 app
   is "the image's stack" site "$(ctl image inspect -f '{{index .Config.Labels "com.swarmd.built.stack"}}' site_web)"
-  refused 'needs the r' as "$deployer" docker builder prune --force
+  refused 'needs the r' over_tls "$actor" docker builder prune --force
   for image in site_viewed rival_web site_host; do
     if has_image $image; then fail "the refused build of $image gave an image"; fi
   done

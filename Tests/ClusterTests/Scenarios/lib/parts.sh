@@ -19,7 +19,6 @@ as() {
   local config
   config=$(mktemp -d "$CLUSTER_DIR/client-XXXXXX")
   printf '{"HttpHeaders": {"Authorization": "Bearer %s"}}' "$1" >"$config/config.json"
-  [ ! -d "${DOCKER_CONFIG:-$config}/cli-plugins" ] || ln -s "$DOCKER_CONFIG/cli-plugins" "$config"
   SWARMCTL_TOKEN=$1 DOCKER_CONFIG=$config "${@:2}"
 }
 # api NODE PATH [CURL-ARGS...]: the body of one request on the node's socket.
