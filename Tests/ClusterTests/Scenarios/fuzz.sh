@@ -3,6 +3,7 @@ source "$(dirname "$0")/common.sh"
 [ -n "$(ls "$root/Tests/ClusterTests/Corpus")" ] || fail "the corpus is empty"
 "$root/Scripts/fuzz" api 20 7
 "$root/Scripts/fuzz" extremes 1 1
+"$root/Scripts/fuzz" buildkit 15 1
 
 # What no single connection shows: a process started while its container is being frozen once held the thaw for a minute.
 DAEMON_WRAP="env SWIFT_BACKTRACE=enable=no" cluster up 1 >/dev/null
