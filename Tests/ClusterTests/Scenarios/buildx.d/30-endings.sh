@@ -9,32 +9,31 @@ failure() {
   if has_image failed || [ -e id ]; then fail "a failed build gave an image"; fi
 }
 
-# footprint: the daemon's jobs, child processes, namespaces and connections, and the step's process.
+daemon=$(<"$CLUSTER_DIR/n1/swarmd.pid")
+lasting_children=$(pgrep -P "$daemon")
+# footprint: a line for each job, process, namespace and connection of builds.
 footprint() {
-  local daemon
-  daemon=$(<"$CLUSTER_DIR/n1/swarmd.pid")
-  ls "$CLUSTER_DIR/n1/data/builds/jobs"
-  pgrep -P "$daemon" || true
-  awk '/ nsfs / { print $5 }' "/proc/$daemon/mountinfo"
-  cluster client ss -Hx src "${DOCKER_HOST#unix://}"
-  pgrep -xf "sleep 1$$" || true
+  find "$CLUSTER_DIR/n1/data/builds/jobs" -mindepth 1 -maxdepth 1 -printf 'job %P\n'
+  { pgrep -P "$daemon"; pgrep -xf "sleep 1$$"; } | grep -vxF "$lasting_children" | sed 's/^/process /' || true
+  awk '$5 ~ "^/run/swarmd/network/netns/" { print "namespace", $5 }' "/proc/$daemon/mountinfo"
+  cluster client ss -Hxp | sed -n "/pid=$daemon,/s/^/connection /p"
 }
-has_footprint() { [ "$(footprint)" = "$1" ]; }
+has_footprint() { [ "$(footprint | cut -d' ' -f1 | uniq | xargs)" = "$1" ]; }
 
 interruptions() {
-  local signal before
+  local signal
   project app 'RUN echo started $((6 * 7)); sleep 1'$$
-  before=$(footprint)
   for signal in INT KILL; do
     # As in a terminal, the signal goes to the client and its plugin. A background job would ignore INT.
     : >output
     cluster client setsid --wait env --default-signal=INT sh -c 'echo $$ >pid; exec docker build -t stopped app' &>output &
     eventually 30 "the output of a running step" finds 'started 42' output
     eventually 10 "the step's process" pgrep -xf "sleep 1$$"
+    eventually 10 "the running build's footprint" has_footprint "job process namespace connection"
     kill -s $signal -- "-$(<pid)"
     eventually 10 "the client ends after $signal" test ! -e "/proc/$(<pid)"
     if wait $! 2>/dev/null; then fail "the client reported success after $signal"; fi
-    eventually 20 "nothing is left after $signal" has_footprint "$before"
+    eventually 20 "nothing is left after $signal" has_footprint ""
   done
   if has_image stopped; then fail "an interrupted build gave an image"; fi
 }
