@@ -160,7 +160,9 @@ let areas: KeyValuePairs<Area, [Module]> = [
             nio + [nioHTTP, metrics]),
         Module("Dashboard", .adapter, ["DockerAPI", "Compose"], nio + [nioHTTP]),
         Module("CDashboard", .c),
-        Module("BuildKitAPI", .adapter, ["ImageBuilding", "EngineHTTP"], grpc + nio + [grpcTransport]),
+        Module(
+            "BuildKitAPI", .adapter, ["ImageBuilding", "EngineHTTP"],
+            grpc + nio + [grpcTransport, product("NIOHTTP2", "swift-nio-http2")]),
         Module(
             "SwarmDaemon", .adapter,
             [

@@ -38,6 +38,10 @@ struct BuildRun {
         let steps = try BuildSteps(plan, images: documents, rights: rights)
         for warning in steps.warnings { try await node.report(.warning(warning)) }
         if !job.hasFinalContext {
+            if (try? context.locate(options.dockerfile + ".rego")) != nil {
+                try await node.report(
+                    .warning("\(options.dockerfile).rego has no effect: use the swarm's image policy"))
+            }
             try await BlockingWork.run { [options] () throws(SwarmError) in try context.removeIgnored(options) }
             try await node.supply(BuildNeeds(steps), to: job)
             if options.remote == nil { (job.dockerfile, job.hasFinalContext) = (text, true) }

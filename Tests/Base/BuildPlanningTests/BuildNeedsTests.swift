@@ -10,8 +10,8 @@ struct BuildNeedsTests {
             ("RUN --mount=source=go.mod,target=/go.mod x", ["go.mod"]), ("COPY --from=a . /\nRUN x", []),
             ("COPY a /\nCOPY . /", nil), ("RUN --mount=target=/src x", nil), ("COPY --parents **/b /", nil),
             ("COPY !a /", nil),
-        ] as [(String, Set<String>?)])
-    func `only the paths that steps name are needed`(text: String, paths: Set<String>?) throws {
+        ] as [(String, [String]?)])
+    func `only the paths that steps name are needed`(text: String, paths: [String]?) throws {
         #expect(try BuildNeeds(steps("FROM a\n" + text)).paths == paths)
     }
 

@@ -47,6 +47,20 @@ struct TranslationTests {
         #expect(#expect(throws: SwarmError.self) { try translate([key: value]) }?.message.contains(name) == true)
     }
 
+    @Test func `a named context is an image, or another build of the client`() throws {
+        let call: WireFrontendCall = try .with {
+            ($0.frontend, $0.inputs) = (
+                "dockerfile.v0", ["0-base": try BuildLink.result(of: "first").result.image.graph]
+            )
+            $0.options = ["context:base": "input:0-base", "context:alpine": "docker-image://alpine:3"]
+        }
+        let translation = try SolveTranslation(WireSolve(), call)
+        #expect(translation.builds == ["base": "first"] && translation.images == ["alpine": "alpine:3"])
+        let bases = BaseImages(replacing: ["a", "b"].reduce(into: [:]) { $0[$1] = .init(image: "new", isBuilt: true) })
+        #expect(["docker.io/library/a:latest", "a:1"].map { bases.replacement(for: $0)?.image } == ["new", nil])
+        #expect(bases.unused == ["b"] && ["a", "a:1", "c"].map(bases.reads) == [false, true, false])
+    }
+
     @Test func `only an image in the node's store can be the output`() {
         #expect(throws: SwarmError.self) { try translate([:], exporter: "local") }
         #expect(throws: SwarmError.self) { try translate([:], ["compression": "zstd"]) }

@@ -90,7 +90,10 @@ enum DaemonRouter {
             let routes = APIServer.router(api).declarations
             let signIn = ["", "/{name}/start", "/{name}/finish", "/{name}/exchange"].map { "/swarmd/sign-in" + $0 }
             #expect(Set(routes.filter { $0.access == .open }.map(\.pattern)) == Set(signIn + ["/_ping"]))
-            #expect(routes.filter { $0.access == .viewer && $0.method != .GET }.map(\.pattern) == ["/swarmd/session"])
+            // The calls on buildx's two connections need the rights of their classic routes.
+            #expect(
+                routes.filter { $0.access == .viewer && $0.method != .GET }.map(\.pattern).sorted()
+                    == ["/grpc", "/session", "/swarmd/session"])
         }
     }
 

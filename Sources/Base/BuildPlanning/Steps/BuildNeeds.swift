@@ -1,7 +1,9 @@
 /// What the steps of a build take from its client.
 package struct BuildNeeds: Sendable, Equatable {
     /// Relative to the context, and perhaps with wildcards. Nil if all of it may be needed.
-    package private(set) var paths: Set<String>? = []
+    ///
+    /// It is no set, because names that Swift takes for equal can be different files.
+    package private(set) var paths: [String]? = []
     package private(set) var secrets: Set<String> = []
     /// The IDs of ssh agents.
     package private(set) var agents: Set<String> = []
@@ -33,6 +35,7 @@ package struct BuildNeeds: Sendable, Equatable {
                 && $0.last?.isWhitespace == false
         }
         guard isPlain, !pattern.isEmpty else { return paths = nil }
-        for part in [fixed, pattern] where !part.isEmpty { paths?.insert(part.joined(separator: "/")) }
+        if !fixed.isEmpty, fixed.count < pattern.count { paths?.append(fixed.joined(separator: "/")) }
+        paths?.append(pattern.joined(separator: "/"))
     }
 }

@@ -1,5 +1,6 @@
 import BuildPlanning
 import GRPCCore
+import ImageBuilding
 import SwarmCore
 
 /// Joins the calls of one build, which a client makes at the same time and so in any order.
@@ -9,9 +10,12 @@ import SwarmCore
 actor ClientBuild {
     enum Call: Hashable { case solve, status, frontend, `return` }
 
-    /// For the client's other calls.
-    private static let patience: Duration = .seconds(60)
+    /// For the build's wait and the build. A client also keeps an idle bridge open for that long.
+    private static let patience: Duration = .seconds(2 * Builder.maximumHours * 3600)
 
+    private(set) var bases: BaseImages?
+    /// A name of the finished image.
+    private var image: String?
     private var seen: Set<Call> = []
     private var frontend: WireFrontendCall?
     private var failure: String?
@@ -51,9 +55,20 @@ actor ClientBuild {
         try begin(.status)
         watcher = writer
         watched.continuation.finish()
-        for await _ in ended.stream {}
-        watcher = nil
+        defer { watcher = nil }
+        try await Self.wait(for: ended.stream, "start the build")
     }
+
+    /// For a build that starts from this one.
+    func awaitImage() async throws(SwarmError) -> String {
+        try? await Self.wait(for: ended.stream, "start a build that this one needs")
+        guard let image else {
+            throw SwarmError(.failedPrecondition, "cannot build: a build that this one needs has not succeeded")
+        }
+        return image
+    }
+
+    func start(with bases: BaseImages?) { self.bases = bases }
 
     func awaitWatcher() async throws { try await Self.wait(for: watched.stream, "ask for the build's progress") }
 
@@ -63,10 +78,10 @@ actor ClientBuild {
         if status != WireStatus() { try await watcher?.write(status) }
     }
 
-    func end(failure: String?, at time: Timestamp) async {
+    func end(image: String?, failure: String?, at time: Timestamp) async {
         let status: WireStatus = vertices.end(failure: failure, at: time)
         if status != WireStatus() { try? await watcher?.write(status) }
-        frontend = nil
+        (frontend, self.image) = (nil, image)
         ended.continuation.finish()
     }
 
@@ -76,7 +91,8 @@ actor ClientBuild {
             {
                 try await Task.sleep(for: patience)
                 throw SwarmError(
-                    .deadlineExceeded, "cannot build: the client did not \(action) in \(patience.components.seconds) s")
+                    .deadlineExceeded, "cannot build: the client did not \(action) in \(2 * Builder.maximumHours) hours"
+                )
             })
         try Task.checkCancellation()
     }

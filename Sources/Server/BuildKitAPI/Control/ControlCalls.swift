@@ -31,13 +31,19 @@ final class ControlCalls: Sendable {
         return .with { $0.workers = [.with { ($0.id, $0.platforms) = ("swarmd", [platform]) }] }
     }
 
-    /// buildx silently drops a kind of cache that is not listed, and the user would get no warning.
+    /// buildx silently drops a kind of cache that is not listed, and the user would get no warning. Without the
+    /// sources, it gives up on a repository when it looks for a policy there.
     static let capabilities: WireCapabilities = .with { all in
         func list(_ ids: String...) -> [WireCapabilities.Capability] {
             ids.map { id in .with { ($0.id, $0.isEnabled) = (id, true) } }
         }
-        all.gateway = list("solve.base", "return", "proto.refarray")
-        all.solver = list("exporter.multiple", "gc.freespacefilter", "cache.gha", "cache.s3")
+        all.gateway = list("solve.base", "return", "proto.refarray", "reference.output", "gateway.evaluate")
+        all.solver = list(
+            "exporter.multiple", "gc.freespacefilter", "cache.gha", "cache.s3", "constraints", "platform", "file.base",
+            "meta.description",
+            "meta.exportcache", "meta.ignorecache", "source.http", "source.git", "source.git.fullurl",
+            "source.git.httpauth",
+            "source.git.keepgitdir", "source.git.knownsshhosts", "source.git.mountsshsock", "source.git.subdir")
     }
 
     func build(_ reference: String) throws(SwarmError) -> ClientBuild {
@@ -57,10 +63,13 @@ final class ControlCalls: Sendable {
         try await build.begin(.solve)
         do {
             let solved: WireSolved = try await run(build, solve)
-            await build.end(failure: nil, at: backend.now())
+            let name: Substring? = solved.results["image.name"]?.prefix { $0 != "," }
+            await build.end(
+                image: name.map(String.init) ?? solved.results["containerimage.digest"], failure: nil, at: backend.now()
+            )
             return solved
         } catch {
-            await build.end(failure: ControlServer.message(of: error), at: backend.now())
+            await build.end(image: nil, failure: ControlServer.message(of: error), at: backend.now())
             throw error
         }
     }
@@ -79,12 +88,19 @@ final class ControlCalls: Sendable {
         do { order = .success(try await self.order(SolveTranslation(solve, call), session: solve.session)) } catch {
             order = .failure(error)
         }
+        await build.start(with: try? order.get().inputs.bases)
         let turn: AsyncPool.Place = try await turns.wait(for: principal.poolOwner)
         defer { turn.release() }
         try await report(.step(title: "[internal] load the Dockerfile, base images and context"))
         let image: BuiltImage = try await backend.build(order, report: report)
-        // Scripts look for these words in BuildKit's output.
         let names: [String] = try order.get().query.filter { $0.name == "t" }.map(\.value)
+        for name in await staleBases(among: names, besides: build) {
+            try await report(
+                .warning(
+                    "another image was just built from the previous \(name). Build again, or order the builds with "
+                        + "additional_contexts: {\(name): \"service:NAME\"}"))
+        }
+        // Scripts look for these words in BuildKit's output.
         for title in ["writing image \(image.id)"] + names.map({ "naming to \($0)" }) {
             try await report(.step(title: title))
         }
@@ -94,16 +110,31 @@ final class ControlCalls: Sendable {
         return solved
     }
 
+    /// Compose starts all builds at once, whatever `depends_on` says.
+    private func staleBases(among names: [String], besides own: ClientBuild) async -> [String] {
+        var others: [BaseImages] = []
+        for (_, build) in builds.withLock({ $0 }) where build !== own {
+            if let bases = await build.bases { others.append(bases) }
+        }
+        return names.filter { name in others.contains { $0.reads(name) } }
+    }
+
+    /// Waits for the builds that this one starts from.
     private func order(_ translation: SolveTranslation, session id: String) async throws(SwarmError) -> BuildOrder {
         func folder(_ name: String?) async throws(SwarmError) -> SessionInputs.Folder? {
             guard let name else { return nil }
             return .init(
                 name: name, session: try await sessions.session(translation.sessions[name] ?? id, of: principal))
         }
+        var replacements = translation.images.mapValues { BaseImages.Replacement(image: $0, isBuilt: false) }
+        for (name, reference) in translation.builds {
+            replacements[name] = .init(image: try await build(reference).awaitImage(), isBuilt: true)
+        }
         let inputs = SessionInputs(
             session: try await sessions.session(id, of: principal),
             dockerfileFolder: try await folder(translation.folders.dockerfile),
-            contextFolder: try await folder(translation.folders.context), upload: translation.upload)
+            contextFolder: try await folder(translation.folders.context), upload: translation.upload,
+            bases: BaseImages(replacing: replacements))
         return BuildOrder(query: translation.query, inputs: inputs)
     }
 }

@@ -14,6 +14,7 @@ package struct ControlServer {
     static let requestBytesMax: Int = 256 << 10
     private static let control: String = "moby.buildkit.v1.Control"
     private static let bridge: String = "moby.buildkit.v1.frontend.LLBBridge"
+    private static let buildHeader: String = "buildkit-controlapi-buildid"
 
     private var router = RPCRouter<Transport>()
 
@@ -48,7 +49,7 @@ package struct ControlServer {
 
     private init(_ calls: ControlCalls) {
         let build: @Sendable (Metadata) throws -> ClientBuild = {
-            try calls.build($0.value("buildkit-controlapi-buildid"))
+            try calls.build($0.value(Self.buildHeader))
         }
         answer(Self.control, "ListWorkers") { (_: WireEmpty, _) in calls.workers }
         answer(Self.control, "Solve") { (solve: WireSolve, _) in try await calls.solve(solve) }
@@ -73,8 +74,10 @@ package struct ControlServer {
         answer(Self.bridge, "Ping") { (_: WireEmpty, _) in ControlCalls.capabilities }
         answer(Self.bridge, "Solve") { (call: WireFrontendCall, metadata) in
             try await build(metadata).keep(call)
-            return WireFrontendResult.with { $0.result = WireEmpty() }
+            return try BuildLink.result(of: metadata.value(Self.buildHeader))
         }
+        // The build follows the bridge's end, and reports its own errors.
+        answer(Self.bridge, "Evaluate") { (_: WireEmpty, _) in WireEmpty() }
         answer(Self.bridge, "Return") { (result: WireReturn, metadata) in
             try await build(metadata).finishBridge(result)
             return WireEmpty()

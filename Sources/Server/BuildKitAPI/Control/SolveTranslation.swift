@@ -17,7 +17,10 @@ struct SolveTranslation {
     /// The user's flag for an option, by the option's name up to a colon, and what to do instead.
     private static let refused: [Substring: (flag: String, remedy: String)] = [
         "requestid": ("--check or --call", "Run the build itself, which reports the faults of its Dockerfile"),
-        "context": ("--build-context (additional_contexts)", "Use FROM or COPY --from with an image"),
+        "context": (
+            "a folder or URL in --build-context (additional_contexts)",
+            "Name an image or a service there, or move the files into the context"
+        ),
         "no-cache": ("--no-cache-filter", "Use --no-cache, or change a build argument of that stage"),
         "multi-platform": ("a list of platforms", "Build on a node of each platform"),
         "platform": ("a list of platforms", "Build on a node of each platform"),
@@ -34,16 +37,22 @@ struct SolveTranslation {
     /// The sessions of the folders that are not in the build's own.
     private(set) var sessions: [String: String] = [:]
     private(set) var upload: String?
+    /// Named contexts: images, and the references of the client's other builds.
+    private(set) var images: [String: String] = [:]
+    private(set) var builds: [String: String] = [:]
     private var arguments: [String: String] = [:]
     private var labels: [String: String] = [:]
 
     init(_ solve: WireSolve, _ call: WireFrontendCall) throws(SwarmError) {
         try Self.check(call)
-        guard solve.sourcePolicy.isEmpty, solve.sourcePolicySession.isEmpty, call.sourcePolicies.isEmpty else {
-            throw Self.refusal("--policy or a source policy", "Use the swarm's image policy")
-        }
         if call.options["context"] != nil { folders = (nil, nil) }
-        for (key, value) in call.options.sorted(by: <) { try add(key, value) }
+        // For an archive or a repository, buildx names a policy's session even if it has found no policy.
+        let hasPolicyFile: Bool = !solve.sourcePolicySession.isEmpty && folders.context != nil
+        guard solve.sourcePolicy.isEmpty, call.sourcePolicies.isEmpty, !hasPolicyFile else {
+            throw Self.refusal(
+                "--policy or Dockerfile.rego", "Use --policy disabled=true, and the swarm's image policy")
+        }
+        for (key, value) in call.options.sorted(by: <) { try add(key, value, call.inputs) }
         let first: WireSolve.Exporter = .with {
             ($0.type, $0.options) = (solve.firstExporter, solve.firstExporterOptions)
         }
@@ -65,7 +74,10 @@ struct SolveTranslation {
     /// With the argument `BUILDKIT_SYNTAX`, buildx names the frontend's image. The builder checks that argument.
     static func check(_ call: WireFrontendCall) throws(SwarmError) {
         guard call.graph.isEmpty else {
-            throw refusal("LLB, which a Dockerfile or a bake file at a URL needs", "Download the file first")
+            // buildx looks for a policy in a repository in this way, and goes on after the words "not found".
+            throw SwarmError(
+                .notFound,
+                "remote file not found: swarmd fetches no Dockerfile or bake file for its client. Download it")
         }
         guard
             call.frontend == (call.options["build-arg:BUILDKIT_SYNTAX"] == nil ? "dockerfile.v0" : "gateway.v0")
@@ -73,7 +85,7 @@ struct SolveTranslation {
         else { throw refusal("the frontend \(call.frontend.debugDescription)", "Build from a Dockerfile") }
     }
 
-    private mutating func add(_ key: String, _ value: String) throws(SwarmError) {
+    private mutating func add(_ key: String, _ value: String, _ inputs: [String: WireGraph]) throws(SwarmError) {
         let kind: Substring = key.prefix { $0 != ":" }
         let name: String? = kind.endIndex == key.endIndex ? nil : String(key[kind.endIndex...].dropFirst())
         switch (kind, name) {
@@ -83,6 +95,10 @@ struct SolveTranslation {
         case ("context", nil) where value.hasPrefix(Self.uploadPrefix + "/"):
             upload = String(value.dropFirst(Self.uploadPrefix.count))
         case ("context", nil): query.append(("remote", value))
+        case ("context", let name?) where value.hasPrefix("docker-image://"):
+            images[name] = String(value.trimmingPrefix("docker-image://"))
+        case ("context", let name?) where value.hasPrefix("input:"):
+            builds[name] = inputs[String(value.trimmingPrefix("input:"))].flatMap(BuildLink.reference) ?? ""
         case ("dockerfilekey", nil): folders.dockerfile = value
         case ("no-cache", nil) where value.isEmpty: query.append(("nocache", "1"))
         case ("platform", nil) where !value.contains(","): query.append(("platform", value))

@@ -4,6 +4,8 @@ import GRPCNIOTransportHTTP2TransportServices
 import GRPCProtobuf
 import ImageBuilding
 import LibCrypto
+import NIOCore
+import NIOHTTP2
 import SwarmCore
 import SwiftProtobuf
 import Synchronization
@@ -13,6 +15,27 @@ struct ClientSession: Sendable {
     typealias Write = @Sendable ([ContextEvent]) async throws -> Void
 
     let client: GRPCClient<HTTP2ClientTransport.WrappedChannel>
+    private let setUp: Task<Void, Never>
+
+    /// Each error of buildx carries its command line, so the library's 16 KiB of headers are raised.
+    ///
+    /// Go answers two settings in a row only once. So one call, whatever its result, comes between them.
+    init(_ client: GRPCClient<HTTP2ClientTransport.WrappedChannel>, on channel: (any Channel)?) {
+        self.client = client
+        setUp = Task {
+            var options: CallOptions = .defaults
+            options.timeout = .seconds(10)
+            try? await client.unary(
+                request: ClientRequest(message: WireEmpty()),
+                descriptor: MethodDescriptor(fullyQualifiedService: "grpc.health.v1.Health", method: "Check"),
+                serializer: ProtobufSerializer<WireEmpty>(), deserializer: ProtobufDeserializer<WireEmpty>(),
+                options: options
+            ) { _ in }
+            let settings: HTTP2Settings = [HTTP2Setting(parameter: .maxHeaderListSize, value: 256 << 10)]
+            channel?.writeAndFlush(
+                HTTP2Frame(streamID: .rootStream, payload: .settings(.settings(settings))), promise: nil)
+        }
+    }
 
     /// Nil if the client has none with this ID.
     func secret(_ id: String) async throws(SwarmError) -> [UInt8]? {
@@ -77,6 +100,7 @@ struct ClientSession: Sendable {
         var options: CallOptions = .defaults
         // A credential helper may wait for a passphrase.
         options.timeout = Tunnel.silenceMax
+        await setUp.value
         do {
             return try await client.unary(
                 request: ClientRequest(message: WireName.with { $0.name = name }),
@@ -97,6 +121,7 @@ struct ClientSession: Sendable {
     ) async throws(SwarmError) -> Value {
         var options: CallOptions = .defaults
         options.timeout = .seconds(Builder.maximumHours * 3600)
+        await setUp.value
         do {
             return try await client.bidirectionalStreaming(
                 request: request, descriptor: MethodDescriptor(fullyQualifiedService: service, method: method),

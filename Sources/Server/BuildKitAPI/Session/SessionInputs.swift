@@ -18,6 +18,7 @@ package struct SessionInputs: Sendable {
     var contextFolder: Folder?
     /// Names an archive on the client's standard input.
     var upload: String?
+    package var bases: BaseImages = BaseImages()
 
     /// Fetches what a build needs before it can be planned. Returns warnings.
     package func prepare(_ job: BuildJob) async throws -> [String] {
@@ -33,13 +34,16 @@ package struct SessionInputs: Sendable {
         for id in needs.secrets.sorted() where job.secrets.values[id] == nil {
             if let value = try await session.secret(id) { try job.secrets.set(id, to: value) }
         }
-        guard let folder = contextFolder, needs.paths?.isEmpty != true else { return [] }
+        let unused: [String] = bases.unused.map {
+            "the named context \($0) has no effect: no FROM or --from has that image, and a stage cannot be replaced"
+        }
+        guard let folder = contextFolder, needs.paths?.isEmpty != true else { return unused }
         let (rules, warnings) = try await ignoreRules(of: job.options.dockerfile, folder)
-        return try await warnings
-            + job.receiveFiles { write in
-                try await folder.session.copy(
-                    from: folder.name, paths: needs.paths?.sorted() ?? [], excluding: rules.patterns, to: write)
-            }
+        let paths: [String] = needs.paths ?? []
+        var copied = try await copy(paths, from: folder, rules, to: job)
+        // The client follows a link for only one of the paths that lead through it, unless the link itself is named.
+        if !copied.links.isEmpty { copied = try await copy(copied.links + paths, from: folder, rules, to: job) }
+        return unused + warnings + copied.warnings
     }
 
     /// A login without a user name is an identity token.
@@ -47,6 +51,24 @@ package struct SessionInputs: Sendable {
         let host: String = domain == ImageReference.defaultDomain ? "registry-1.docker.io" : domain
         guard let login = try await session.login(for: host), !login.secret.isEmpty else { return nil }
         return (login.username, login.secret)
+    }
+
+    /// Also returns the links that the paths lead through.
+    private func copy(
+        _ paths: [String], from folder: Folder, _ rules: IgnoreRules, to job: BuildJob
+    ) async throws -> (links: [String], warnings: [String]) {
+        let parents: Set<Substring> = Set(paths.flatMap { path in path.ranges(of: "/").map { path[..<$0.lowerBound] } })
+        let links: Mutex<Set<String>> = Mutex([])
+        let warnings: [String] = try await job.receiveFiles { write in
+            try await folder.session.copy(from: folder.name, paths: paths, excluding: rules.patterns) { events in
+                for case .entry(let entry) in events
+                where entry.kind == .symbolicLink && parents.contains(entry.name[...]) {
+                    _ = links.withLock { $0.insert(entry.name) }
+                }
+                try await write(events)
+            }
+        }
+        return (links.withLock { $0.sorted() }, warnings)
     }
 
     /// No option tells of `--ssh`, so the client is asked.

@@ -49,10 +49,13 @@ package final class Sessions: Sendable {
         defer { place.release() }
         let key = Key(id, of: principal)
         try await Tunnel.run(from: input, to: output) { [self] tunnel in
+            let channel: Mutex<(any Channel)?> = Mutex(nil)
             let transport: HTTP2ClientTransport.WrappedChannel = try await .wrapping(config: Self.configuration) {
-                try await tunnel.connect(facingClient: false, $0)
+                let connection = try await tunnel.connect(facingClient: false, $0)
+                channel.withLock { $0 = connection.channel }
+                return connection
             }
-            let session = ClientSession(client: GRPCClient(transport: transport))
+            let session = ClientSession(GRPCClient(transport: transport), on: channel.withLock { $0 })
             let isNew: Bool = open.withLock { open in
                 guard open[key] == nil else { return false }
                 open[key] = session

@@ -73,7 +73,10 @@ package final class Authenticator: Sendable {
         case (.trustsConnection, _): return Principal(identity, role: .admin)
         case (.needsTokenOrCertificate, _): problem += " or a client certificate"
         }
-        let refusal = APIError(.unauthorized, "\(problem): set SWARMCTL_TOKEN, or send 'Authorization: Bearer TOKEN'")
+        let refusal = APIError(
+            .unauthorized,
+            "\(problem): set SWARMCTL_TOKEN, or send 'Authorization: Bearer TOKEN'. "
+                + "buildx cannot: set DOCKER_BUILDKIT=0")
         throw MissingCredentials(limited(refusal, identity, policy))
     }
 

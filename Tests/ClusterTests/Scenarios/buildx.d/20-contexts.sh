@@ -66,6 +66,21 @@ sources() {
   tar -cz -C app . | builds four -f sub/Dockerfile -
 }
 
+# Only the paths that the steps name are fetched, so the rest may be above the limit for a context.
+named() {
+  project app 'COPY current/a current/b /c/' 'RUN --mount=type=secret,id=absent true'
+  mkdir -p app/releases/1
+  touch app/releases/1/{a,b}
+  ln -s releases/1 app/current
+  truncate --size 3G app/unused
+  # The client's answer about a missing secret carries this whole command line.
+  succeeds build -t named --label "long=$(printf '%030000d' 0)" app
+  is "two files behind a link" "a b" "$(files named)"
+  echo 'COPY unused /' >>app/Dockerfile
+  refused 'larger than 2 GiB' docker build app
+}
+
+with_each named
 with_each kinds
 with_each ignored
 with_each sources

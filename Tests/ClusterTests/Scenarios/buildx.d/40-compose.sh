@@ -41,4 +41,23 @@ END
   succeeds compose down
 }
 
+# Debian 13's Compose has no `service:` contexts, and builds in the order of `depends_on`.
+chained() {
+  project base 'COPY word /'
+  mkdir app
+  printf '%s\n' 'FROM chained-base' 'RUN cp /word /copy' >app/Dockerfile
+  printf '%s\n' 'name: chained' 'services:' '  base: {build: base}' \
+    '  app: {build: {context: app, additional_contexts: {chained-base: "service:base"}}}' >compose.yml
+  for word in first second; do
+    echo $word >base/word
+    succeeds compose build --pull=false app
+    is "the base of the $word build" $word "$(inside chained-app cat /copy)"
+  done
+  succeeds build --build-context chained-base=docker-image://chained-app -t replaced app
+  is "the base that --build-context names" second "$(inside replaced cat /copy)"
+  echo 'COPY missing /' >>base/Dockerfile
+  refused missing docker compose build
+}
+
 with_each compose
+with_clients conda chained

@@ -9,6 +9,8 @@ import SwarmModel
 import SwarmNode
 
 /// The connections of buildx and Compose. What they ask for is checked and recorded as on the classic routes.
+///
+/// A viewer may connect. buildx would answer a refusal here by starting a builder container, and hide its reason.
 struct BuildKitRoutes: Sendable {
     let builder: Builder
     let sessions: Sessions
@@ -17,13 +19,13 @@ struct BuildKitRoutes: Sendable {
     let classic: Router
 
     func add(to router: inout Router) {
-        router.on(.POST, "/grpc", access: .build, stacks: .shared) { request in
+        router.on(.POST, "/grpc", access: .viewer, stacks: .shared) { request in
             let backend = Caller(routes: self, principal: request.principal)
             return try Self.upgrade(request) {
                 try await ControlServer.serve($0, of: request.principal, with: backend, sessions)
             }
         }
-        router.on(.POST, "/session", access: .build, stacks: .shared) { request in
+        router.on(.POST, "/session", access: .viewer, stacks: .shared) { request in
             let id: String = request.head.headers.first(name: Sessions.header) ?? ""
             return try Self.upgrade(request) {
                 try await sessions.serve(id, of: request.principal, from: $0.input, to: $0.output)

@@ -40,7 +40,9 @@ struct NodeBuild: BuildNode {
         }
     }
 
-    func baseImage(_ name: String, pulls: Bool) async throws -> String {
+    func baseImage(_ written: String, pulls asksToPull: Bool) async throws -> String {
+        let replacement: BaseImages.Replacement? = session?.bases.replacement(for: written)
+        let (name, pulls) = (replacement?.image ?? written, asksToPull && replacement?.isBuilt != true)
         // Before any registry is called.
         if let requirements = build.requirements, !requirements.isEmpty { try requirements.checkReference(name) }
         let isPresent = (try? await api.images.image(name)) != nil
