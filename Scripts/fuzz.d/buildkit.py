@@ -86,7 +86,9 @@ class Fuzz(api.Fuzz):
         other.links |= {link: peer for link, peer in owner.links.items() if peer is owner.session}
         other.build()
         owner.build()
-        if other.asked or "session did not reach" not in other.outcome() or owner.outcome() != "built":
+        # The daemon checks a session's health when it opens.
+        has_borrowed = bool(set(other.asked) - {"Check"})
+        if has_borrowed or "session did not reach" not in other.outcome() or owner.outcome() != "built":
             self.found(f"a session's owner got '{owner.outcome()}', and another '{other.outcome()}'", "shared", None)
         for link in owner.links | other.links:
             link.close()

@@ -146,7 +146,7 @@ class Client:
         is_last = True
         if request is None:
             head = [(":status", "200"), ("content-type", "application/grpc")]
-            if method == "CheckAgent":
+            if method in ("Check", "CheckAgent"):
                 return session.h2.send_headers(stream, [*head, ("grpc-status", "12")], end_stream=True)
             session.h2.send_headers(stream, head)
             if method == "DiffCopy":
@@ -186,7 +186,7 @@ class Client:
         bridge: list[tuple[str, Message]] = [("Ping", {}), ("Solve", {2: "dockerfile.v0", 3: pairs(options)})]
         calls = [(CONTROL + "ListWorkers", {}), (CONTROL + "Status", {1: self.name}), (CONTROL + "Solve", solve)]
         if self.uses_bridge:
-            calls += [(BRIDGE + method, message) for method, message in [*bridge, ("Return", {})]]
+            calls += [(BRIDGE + method, message) for method, message in [*bridge, ("Evaluate", {}), ("Return", {})]]
         else:
             solve |= {6: "dockerfile.v0", 7: pairs(options)}
         calls += [(CONTROL + "DiskUsage", {}), (CONTROL + "Prune", {1: [""], 3: 10**12, 4: 1 << 30, 5: 0, 6: 0})]
