@@ -11,7 +11,7 @@ actor ClientBuild {
     enum Call: Hashable { case solve, status, frontend, `return` }
 
     /// For the build's wait and the build. A client also keeps an idle bridge open for that long.
-    private static let patience: Duration = .seconds(2 * Builder.maximumHours * 3600)
+    private static let waitMax: Duration = .seconds(2 * Builder.maximumHours * 3600)
 
     private(set) var bases: BaseImages?
     /// A name of the finished image.
@@ -89,7 +89,7 @@ actor ClientBuild {
         try await firstToEnd(
             { for await _ in event {} },
             {
-                try await Task.sleep(for: patience)
+                try await Task.sleep(for: waitMax)
                 throw SwarmError(
                     .deadlineExceeded, "cannot build: the client did not \(action) in \(2 * Builder.maximumHours) hours"
                 )

@@ -58,7 +58,7 @@ struct ClientSession: Sendable {
         from folder: String, paths: [String], excluding patterns: [String] = [], to write: @escaping Write
     ) async throws(SwarmError) {
         let metadata = Self.metadata(["dir-name": [folder], "followpaths": paths, "exclude-patterns": patterns])
-        let (wanted, wishes) = AsyncStream<[UInt32]>.makeStream()
+        let (wanted, requests) = AsyncStream<[UInt32]>.makeStream()
         let request = StreamingClientRequest(of: WirePacket.self, metadata: metadata) { writer in
             for await files in wanted {
                 for start in stride(from: 0, to: files.count, by: 256) {
@@ -71,12 +71,12 @@ struct ClientSession: Sendable {
             try await writer.write(.with { $0.kind = .finish })
         }
         try await stream("moby.filesync.v1.FileSync", "DiffCopy", request, "its files") { packets in
-            defer { wishes.finish() }
+            defer { requests.finish() }
             var transfer = FileTransfer()
             for try await packet in packets where !transfer.isComplete {
-                if let files = try transfer.receive(packet) { wishes.yield(files) }
+                if let files = try transfer.receive(packet) { requests.yield(files) }
                 if let events = transfer.takeBatch() { try await write(events) }
-                if transfer.isComplete { wishes.finish() }
+                if transfer.isComplete { requests.finish() }
             }
             guard transfer.isComplete else { throw FileTransfer.malformed("it ends early") }
         }

@@ -12,7 +12,7 @@ package final class Sessions: Sendable {
     /// The header that has a session's ID.
     package static let header: String = "x-docker-expose-session-uuid"
     /// A client opens its session and asks for its build at the same time.
-    static let patience: Duration = .seconds(30)
+    static let waitMax: Duration = .seconds(30)
 
     /// An ID names a session only for the caller that opened it.
     struct Key: Hashable {
@@ -73,13 +73,13 @@ package final class Sessions: Sendable {
     }
 
     func session(_ id: String, of principal: Principal) async throws(SwarmError) -> ClientSession {
-        let end: ContinuousClock.Instant = .now + Self.patience
+        let end: ContinuousClock.Instant = .now + Self.waitMax
         repeat {
             if let session = open.withLock({ $0[Key(id, of: principal)] }) { return session }
         } while (try? await Task.sleep(for: .milliseconds(10))) != nil && .now < end
         throw SwarmError(
             .notFound,
-            "cannot build: the client's session did not reach this node within \(Self.patience.components.seconds) s. "
+            "cannot build: the client's session did not reach this node within \(Self.waitMax.components.seconds) s. "
                 + "A proxy must send all connections of a client to one node, and pass on upgrades to h2c")
     }
 
