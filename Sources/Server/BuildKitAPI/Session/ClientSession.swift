@@ -72,13 +72,19 @@ struct ClientSession: Sendable {
         }
         try await stream("moby.filesync.v1.FileSync", "DiffCopy", request, "its files") { packets in
             defer { requests.finish() }
-            var transfer = FileTransfer()
-            for try await packet in packets where !transfer.isComplete {
-                if let files = try transfer.receive(packet) { requests.yield(files) }
-                if let events = transfer.takeBatch() { try await write(events) }
-                if transfer.isComplete { requests.finish() }
+            try await withThrowingTaskGroup(of: Void.self) { writes in
+                var transfer = FileTransfer()
+                for try await packet in packets where !transfer.isComplete {
+                    if let files = try transfer.receive(packet) { requests.yield(files) }
+                    if transfer.isComplete { requests.finish() }
+                    guard let events = transfer.takeBatch() else { continue }
+                    // One batch is written while the next arrives.
+                    try await writes.next()
+                    writes.addTask { try await write(events) }
+                }
+                try await writes.next()
+                guard transfer.isComplete else { throw FileTransfer.malformed("it ends early") }
             }
-            guard transfer.isComplete else { throw FileTransfer.malformed("it ends early") }
         }
     }
 

@@ -51,7 +51,7 @@ struct FileTransfer {
 
     /// What there is to write, once that is much or all.
     mutating func takeBatch() -> [ContextEvent]? {
-        guard isComplete || batch.events.count >= 512 || batch.bytes >= 1 << 20 else { return nil }
+        guard isComplete || batch.events.count >= 512 || batch.bytes >= 512 << 10 else { return nil }
         return exchange(&batch, with: ([], 0)).events
     }
 
