@@ -61,12 +61,7 @@ struct ClientSession: Sendable {
         let (wanted, requests) = AsyncStream<[UInt32]>.makeStream()
         let request = StreamingClientRequest(of: WirePacket.self, metadata: metadata) { writer in
             for await files in wanted {
-                for start in stride(from: 0, to: files.count, by: 256) {
-                    try await writer.write(
-                        contentsOf: files[start...].prefix(256).map { id in .with { ($0.kind, $0.id) = (.request, id) }
-                        }
-                    )
-                }
+                try await writer.write(contentsOf: files.map { id in .with { ($0.kind, $0.id) = (.request, id) } })
             }
             try await writer.write(.with { $0.kind = .finish })
         }

@@ -3,8 +3,8 @@ import SwarmCore
 
 /// The receiving side of BuildKit's file transfer, which trusts nothing that it is sent.
 ///
-/// The client lists its entries. The receiver then asks for files by their place in that list, and gets their data in
-/// pieces, several files at a time. An empty piece ends a file. Whoever writes the entries checks their paths.
+/// The client lists its entries. Meanwhile the receiver asks for files by their place in that list, and gets their data
+/// in pieces, several files at a time. An empty piece ends a file. Whoever writes the entries checks their paths.
 struct FileTransfer {
     static let openFilesMax: Int = 16
     /// The list is in memory until its files have arrived.
@@ -22,19 +22,19 @@ struct FileTransfer {
     private var isListing: Bool = true
     private var listed: (entries: UInt32, nameBytes: Int, fileBytes: Int64) = (0, 0, 0)
     private var fileNames: Set<String> = []
+    private var unasked: [UInt32] = []
     private var awaited: [UInt32: TarEntry] = [:]
     private var open: Set<UInt32> = []
     /// They are made last, when their files are complete.
     private var hardLinks: [TarEntry] = []
     private var batch: (events: [ContextEvent], bytes: Int) = ([], 0)
 
-    /// At the end of the list, returns the files to ask for.
+    /// Returns the files to ask for, once they are many or the list has ended.
     mutating func receive(_ packet: WirePacket) throws(SwarmError) -> [UInt32]? {
-        var wanted: [UInt32]?
         switch packet.kind {
         case .entry where isListing && packet.hasEntry: try list(packet.entry)
-        case .entry where isListing: (isListing, fileNames, wanted) = (false, [], awaited.keys.sorted())
-        case .data where !isListing: try add(Array(packet.data), to: packet.id)
+        case .entry where isListing: (isListing, fileNames) = (false, [])
+        case .data where unasked.first.map({ packet.id < $0 }) ?? true: try add(Array(packet.data), to: packet.id)
         case .failure:
             throw SwarmError(
                 .invalidArgument,
@@ -46,7 +46,7 @@ struct FileTransfer {
             batch.events += hardLinks.map(ContextEvent.entry)
             isComplete = true
         }
-        return wanted
+        return unasked.count >= (isListing ? 128 : 1) ? exchange(&unasked, with: []) : nil
     }
 
     /// What there is to write, once that is much or all.
@@ -85,7 +85,10 @@ struct FileTransfer {
             guard listed.fileBytes <= BuildOptions.maximumContextBytes else { throw BuildOptions.contextTooLarge }
             entry.sizeBytes = sent.size
             fileNames.insert(entry.name)
-            if sent.size > 0 || !target.isEmpty { return awaited[id] = entry }
+            if sent.size > 0 || !target.isEmpty {
+                awaited[id] = entry
+                return unasked.append(id)
+            }
         }
         batch.events.append(.entry(entry))
     }
