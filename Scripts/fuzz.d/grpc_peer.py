@@ -82,7 +82,7 @@ class Peer:
 
     def flush(self) -> None:
         for stream in list(self.unsent):
-            with contextlib.suppress(exceptions.ProtocolError):  # One side has reset the stream.
+            with contextlib.suppress(exceptions.ProtocolError, KeyError):  # One side has reset the stream.
                 while (data := self.unsent[stream]) and (room := min(self.h2.local_flow_control_window(stream), 16384)):
                     self.unsent[stream] = data[room:]
                     self.h2.send_data(stream, data[:room])

@@ -97,8 +97,11 @@ package final class ContainerdTransport: ClientTransport {
 
         init(to address: NIOCore.SocketAddress) async throws {
             let connected: Mutex<(any Channel)?> = Mutex(nil)
+            var configuration: HTTP2ClientTransport.WrappedChannel.Config = .defaults
             // containerd's Go server refuses an authority that is a path.
-            transport = try await .wrapping(config: .defaults { $0.http2.authority = "localhost" }) { configure in
+            configuration.http2.authority = "localhost"
+            configuration.channelDebuggingCallbacks.onCreateHTTP2Stream = LateWriteGuard.install
+            transport = try await .wrapping(config: configuration) { configure in
                 let bootstrap: ClientBootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 return try await bootstrap.connect(to: address) { channel in
                     connected.withLock { $0 = channel }

@@ -29,9 +29,11 @@ package struct ControlServer {
         }
     }
 
-    /// It has to fit into one frame of headers, where a byte may take three.
+    /// It has to fit into one frame of headers, where a byte may take three. No header has a space at its ends.
     static func message(of error: any Error) -> String {
-        String(decoding: ((error as? APIError)?.message ?? "\(error)").utf8.prefix(4000), as: UTF8.self)
+        var bytes = Array(((error as? APIError)?.message ?? "\(error)").utf8.prefix(4000).drop { $0 == 0x20 })
+        while bytes.last == 0x20 { bytes.removeLast() }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static var configuration: Transport.Config {

@@ -1,3 +1,4 @@
+import ContainerdRuntime
 package import EngineHTTP
 import GRPCCore
 import GRPCNIOTransportHTTP2TransportServices
@@ -87,6 +88,7 @@ package final class Sessions: Sendable {
         .defaults {
             // The window is the most that a transfer holds in memory.
             ($0.http2.authority, $0.http2.targetWindowSize) = ("localhost", 2 << 20)
+            $0.channelDebuggingCallbacks.onCreateHTTP2Stream = LateWriteGuard.install
             $0.connection.maxIdleTime = nil
             $0.connection.keepalive = .init(
                 time: Tunnel.pingInterval, timeout: Tunnel.silenceMax, allowWithoutCalls: false)
