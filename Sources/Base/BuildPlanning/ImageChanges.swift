@@ -19,7 +19,8 @@ extension ImageDocument {
         let lacksPath: Bool = !names.contains("PATH")
         if lacksPath { base.environment.append("PATH") }
         var reader = StageReader(plan, 0, base: base, variables: nil, ExpansionBudget())
-        for instruction in file.instructions {
+        for written in file.instructions {
+            let instruction: Instruction = try Self.literalIfUnreadable(written, reader.expansion)
             guard Self.changeKeywords.contains(instruction.keyword) else {
                 let valid: String = Self.changeKeywords.joined(separator: ", ")
                 throw .invalid("\(instruction.keyword) is not a valid change command: use one of \(valid)")
@@ -29,5 +30,19 @@ extension ImageDocument {
         var result: ImageDocument = reader.image
         if lacksPath { result.environment.removeAll { $0 == "PATH" } }
         return result
+    }
+
+    /// Docker refuses `ENV A=b c` and `LABEL a=it's`. Earlier releases took all after the `=` as the value.
+    private static func literalIfUnreadable(
+        _ instruction: Instruction, _ expansion: Expansion
+    ) throws(SwarmError) -> Instruction {
+        guard ["ENV", "LABEL"].contains(instruction.keyword), (try? instruction.pairs(expansion)) == nil,
+            case (let name, let value?) = instruction.arguments.assignment
+        else { return instruction }
+        let special: [Unicode.Scalar] = ["\"", "$", expansion.escape]
+        let quoted: String = value.unicodeScalars.map { (special.contains($0) ? "\(expansion.escape)" : "") + "\($0)" }
+            .joined()
+        return try Instruction(
+            "\(instruction.keyword) \(name)=\"\(quoted)\"", line: instruction.line, escape: expansion.escape)
     }
 }

@@ -13,6 +13,7 @@ struct ChangedConfigurationTests {
         (["ENV A b c=d", #"env B="x y" C='$A' D=$A\ e"#], #"{"Env":["A=b c=d","B=x y","C=$A","D=b c=d e"]}"#),
         (["ENV A=1\nENV B=2 \\", "A=3"], #"{"Env":["A=3","B=2"]}"#),
         ([#"LABEL "a b"="c d" e="#, "LABEL f g h"], #"{"Labels":{"a b":"c d","e":"","f":"g h"}}"#),
+        (["ENV A=b c $d", #"LABEL a=it's \ "x"#], #"{"Env":["A=b c $d"],"Labels":{"a":"it's \\ \"x"}}"#),
         (["EXPOSE 53/UDP 80-81"], #"{"ExposedPorts":{"53/udp":{},"80/tcp":{},"81/tcp":{}}}"#),
         (["VOLUME /a /b", #"VOLUME ["/c d"]"#], #"{"Volumes":{"/a":{},"/b":{},"/c d":{}}}"#),
         (["CMD [ -f x ] && y"], #"{"Cmd":["/bin/sh","-c","[ -f x ] && y"]}"#),
@@ -44,9 +45,9 @@ struct ChangedConfigurationTests {
     }
 
     @Test(arguments: [
-        ("NONSENSE x", "unknown instruction"), ("CMD", "needs an argument"), ("ENV A=b c", "quote a value"),
+        ("NONSENSE x", "unknown instruction"), ("CMD", "needs an argument"), ("ENV A", "quote a value"),
         ("RUN true", "RUN is not a valid change command"), ("FROM scratch", "FROM is not a valid change command"),
-        ("EXPOSE http", "invalid port"), ("LABEL a=\"b", "no closing"), ("CMD [1]", "only strings"),
+        ("EXPOSE http", "invalid port"), ("USER \"b", "no closing"), ("CMD [1]", "only strings"),
     ])
     func `an invalid change is refused with its reason`(change: String, reason: String) {
         let error = #expect(throws: SwarmError.self) { try ChangedConfiguration([change]) }

@@ -4,7 +4,7 @@ import SwarmCore
 /// The receiving side of BuildKit's file transfer, which trusts nothing that it is sent.
 ///
 /// The client lists its entries. Meanwhile the receiver asks for files by their place in that list, and gets their data
-/// in pieces, several files at a time. An empty piece ends a file. Whoever writes the entries checks their paths.
+/// in pieces, several files at a time. An empty piece ends a file. `ContextExtractor` checks the paths.
 struct FileTransfer {
     static let openFilesMax: Int = 16
     /// The list is in memory until its files have arrived.
