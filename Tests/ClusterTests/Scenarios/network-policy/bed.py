@@ -139,6 +139,7 @@ def expect(allowed=(), refused=()):
         if not wrong:
             return
         assert time.monotonic() < deadline, "\n".join(wrong)
+        time.sleep(0.2)
 
 
 def received(receiver):

@@ -183,6 +183,9 @@ namespace = f"--net=/proc/{holder}/root/run/swarmd/network/networks/{network}"
 subprocess.run(
     ["nsenter", namespace, "nft", "delete table inet swarm_policy; delete table bridge swarm_ports"], check=True
 )
+# Connections meanwhile would fill the backlog of db, which accepts none.
+listing = f"nsenter {namespace} nft list tables"
+eventually("the tables are back", lambda: subprocess.getoutput(listing).count("swarm_p") == 2)
 expect(to_db([web[2]]), to_db([other[2]]))
 
 step("the destination's node enforces a revocation, also while the daemons are down")
