@@ -109,7 +109,16 @@ ask() { local task=$1; shift; cluster enter 1 "$task" dig +short +time=2 +tries=
 on_host() { nsenter -t "$(cat "$CLUSTER_DIR/n$1/holder.pid")" -m -n -- "${@:2}"; }
 # serve_in_background ARGS...: runs `cluster ARGS...` until `stop_servers`.
 serve_in_background() { "$root/Scripts/cluster" "$@" </dev/null >/dev/null 2>&1 & background_servers+=($!); }
-stop_servers() { kill "${background_servers[@]}" 2>/dev/null || true; background_servers=(); }
+stop_servers() { signal_own TERM "${background_servers[@]}"; background_servers=(); }
+# signal_own SIGNAL PID...: for processes that may have ended. A busy machine gives their numbers to others in a minute.
+signal_own() {
+  local pid shell=$BASHPID
+  for pid in "${@:2}"; do
+    if grep -qsxP "PPid:\t$shell" "/proc/$pid/status" || grep -qszxF "CLUSTER_DIR=$CLUSTER_DIR" "/proc/$pid/environ"; then
+      kill -s "$1" "$pid" 2>/dev/null || true
+    fi
+  done
+}
 # shellcheck source=Scripts/lib.d/conda.sh
 source "$root/Scripts/lib.d/conda.sh"
 # use_newest_client: from here on, `docker` is conda-forge's. Without micromamba it stays the machine's.

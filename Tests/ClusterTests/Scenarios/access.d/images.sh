@@ -4,7 +4,7 @@ work=$CLUSTER_DIR/images registry=127.0.0.1:5000 label=com.docker.stack.namespac
 mkdir -p "$work"
 export DOCKER_CONFIG=$work/login
 helpers=()
-trap 'kill "${helpers[@]}" 2>/dev/null || true' EXIT
+trap 'signal_own TERM "${helpers[@]}"' EXIT
 # in_background ARGS...: `Scripts/cluster ARGS` until this part ends.
 # shellcheck disable=SC2154  # common.sh sets root.
 in_background() { "$root/Scripts/cluster" "$@" >>"$work/log" 2>&1 & helpers+=($!); }

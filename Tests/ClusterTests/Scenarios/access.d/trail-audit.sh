@@ -12,7 +12,7 @@ deployer=$(ctl token create -q --role deployer --stack audit audit-ci)
 "$SWARM_BIN/swarmctl" -H "$(cluster sock 2)" audit --follow --since "$since" --format '{{.Action}} {{.Name}}' \
   >"$CLUSTER_DIR/audit.follow" 2>&1 &
 follower=$!
-trap 'kill $follower 2>/dev/null || true' EXIT
+trap 'signal_own TERM $follower' EXIT
 
 create=(service create --detach --no-resolve-image --replicas 0 --label com.docker.stack.namespace=audit)
 as "$deployer" cluster docker 2 "${create[@]}" --name audit_web -e PASSWORD=hunter2 busybox:latest sleep 1 >/dev/null

@@ -98,7 +98,7 @@ git -C repository add .
 git -C repository -c user.name=test -c user.email=test@example.com commit -qm first
 cluster client sh -c 'echo $$ >git.pid; exec "$(git --exec-path)/git-daemon" --export-all --base-path=.' &>/dev/null &
 cluster client sh -c 'echo $$ >http.pid; exec busybox httpd -f -p 8418 -h repository/.git' &>/dev/null &
-trap 'kill $(cat "$work"/*.pid)' EXIT
+trap 'signal_own TERM $(cat "$work"/*.pid)' EXIT
 url=git://198.18.0.200/repository
 eventually 20 "the git server" cluster client git ls-remote $url
 build -t assembled --builder-image builder --build-arg SERVER=http://198.18.0.200:8418 "$url#release:web"

@@ -3,7 +3,7 @@
 helpers=$root/Tests/ClusterTests/Scenarios/delivery.d/edge
 work=$(mktemp -d "$CLUSTER_DIR/edge-XXXXXX")
 servers=()
-trap '[ $? = 0 ] || show_edge_logs; kill -KILL "${servers[@]}" 2>/dev/null || true' EXIT
+trap '[ $? = 0 ] || show_edge_logs; signal_own KILL "${servers[@]}"' EXIT
 show_edge_logs() {
   local service
   for service in $(ctl service ls --format '{{.Name}}' | grep ^edge); do
