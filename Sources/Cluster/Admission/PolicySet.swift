@@ -18,11 +18,12 @@ package struct PolicySet: Sendable {
     package func imposeRules(on service: inout Service) {
         guard store.featureLevelInUse >= .sharing else { return }
         let policy: EffectivePolicy = policy(of: stackName(in: service.spec.labels))
-        let hasList: Bool = policy.allowTo != nil || service.spec.labels?[EgressRule.label] != nil
+        let allowTo: String? = service.imposedRules?.egressQuarantine == nil ? policy.allowTo : EgressRule.nobody
+        let hasList: Bool = allowTo != nil || service.spec.labels?[EgressRule.label] != nil
         service.editImposedRules { rules in
-            if rules.allowTo != policy.allowTo, store.featureLevel >= .safeguards { rules.limitsFailover = true }
+            if rules.allowTo != allowTo, store.featureLevel >= .safeguards { rules.limitsFailover = true }
             if !hasList { rules.limitsFailover = nil }
-            (rules.allowFrom, rules.allowTo) = (policy.allowFrom, policy.allowTo)
+            (rules.allowFrom, rules.allowTo) = (policy.allowFrom, allowTo)
         }
     }
 

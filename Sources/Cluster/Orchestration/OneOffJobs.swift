@@ -17,6 +17,10 @@ extension Workspace {
         for label in [AllowRule.label, EgressRule.label, SingleWriterOption.label, fence] {
             job.spec.labels?[label] = parent.spec.labels?[label]
         }
+        if job.imposedRules?.egressQuarantine.map({ $0.isInherited == true }) ?? true {
+            job.editImposedRules { $0.egressQuarantine = parent.imposedRules?.egressQuarantine?.inherited }
+            PolicySet(store).imposeRules(on: &job)
+        }
         job.editImposedRules { $0.limitsFailover = parent.imposedRules?.limitsFailover }
         if job.quarantine == nil || job.quarantine?.isInherited == true {
             job.quarantine = parent.quarantine?.inherited

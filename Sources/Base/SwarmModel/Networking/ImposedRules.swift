@@ -17,6 +17,8 @@ package struct ImposedRules: Sendable, Hashable, Codable {
     package var limitsFailover: Bool?
     /// True if its certificates lack the name without the stack's prefix, which could be another service's.
     package var omitsShortName: Bool?
+    /// While it lasts, ``allowTo`` is `none`. It is not in the spec, so that no deployment or rollback ends it.
+    package var egressQuarantine: Quarantine?
 
     package init() {}
 
@@ -27,6 +29,7 @@ package struct ImposedRules: Sendable, Hashable, Codable {
         case checksCallers = "ChecksCallers"
         case limitsFailover = "LimitsFailover"
         case omitsShortName = "OmitsShortName"
+        case egressQuarantine = "EgressQuarantine"
     }
 }
 

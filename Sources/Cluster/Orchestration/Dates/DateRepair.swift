@@ -98,6 +98,7 @@ extension Service {
         if let date = updateStatus?.completedAt { updateStatus?.completedAt = map(date) }
         if let date = jobStatus?.lastExecution { jobStatus?.lastExecution = map(date) }
         if let date = quarantine?.since { quarantine?.since = map(date) }
+        if let date = imposedRules?.egressQuarantine?.since { imposedRules?.egressQuarantine?.since = map(date) }
         for (index, decision) in (scalingDecisions ?? []).enumerated() {
             scalingDecisions?[index].time = map(decision.time)
         }

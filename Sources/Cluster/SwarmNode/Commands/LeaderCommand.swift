@@ -67,7 +67,8 @@ package enum LeaderCommand: Sendable {
         switch self {
         case .job(let command): command.feature
         case .volume(let command): command.feature
-        case .quarantine, .release, .place, .scale, .rotateSecret: nil
+        case .quarantine(_, let asked): asked.isEgressOnly == true ? Feature("closing egress", level: .safeguards) : nil
+        case .release, .place, .scale, .rotateSecret: nil
         }
     }
 

@@ -8,6 +8,7 @@ package struct QuarantineRequest: ResourcePayload {
     private static let maximumReasonBytes = 200
 
     package var reason: String?
+    package var isEgressOnly: Bool?
 
     package init(reason: String?) { self.reason = reason }
 
@@ -39,16 +40,17 @@ struct QuarantineChange {
         }
         var quarantine = Quarantine(since: time, reason: asked?.reason)
         quarantine.isByStack = principal.stacks == nil ? nil : true
-        let actions: [StoreAction] = try asked == nil ? release(id) : mark(id, quarantine)
+        let isEgressOnly: Bool = asked?.isEgressOnly == true
+        let actions: [StoreAction] = try asked == nil ? release(id) : mark(id, quarantine, onEgress: isEgressOnly)
         try store.require(Feature("a quarantine", level: .security))
-        return [try store.recordingUse(of: .security)].compactMap(\.self) + actions
+        return [try store.recordingUse(of: isEgressOnly ? .safeguards : .security)].compactMap(\.self) + actions
     }
 
     /// A removal would stop the quarantined tasks, and free the name for a service that is not cut off.
     func checkRemoval(of service: Service) throws(SwarmError) {
         guard principal.stacks != nil else { return }
         let live = store.tasks(ofService: service.id).filter { !$0.status.state.isTerminal }
-        for mark in [service.quarantine]
+        for mark in [service.quarantine, service.imposedRules?.egressQuarantine]
             + live.map(\.quarantine)
             .filter({ $0?.isInherited != true || service.spec.isSidecar })
         {
@@ -66,7 +68,7 @@ struct QuarantineChange {
         }
     }
 
-    private func mark(_ id: ObjectID, _ quarantine: Quarantine) throws(SwarmError) -> [StoreAction] {
+    private func mark(_ id: ObjectID, _ quarantine: Quarantine, onEgress: Bool) throws(SwarmError) -> [StoreAction] {
         if var service = store.services[id] {
             let live = store.tasks(ofService: id).filter { !$0.status.state.isTerminal }
             let check = NetworkPolicyCheck(store: store)
@@ -74,6 +76,11 @@ struct QuarantineChange {
                 throw SwarmError(
                     .failedPrecondition,
                     "cannot quarantine service \(service.spec.name): \(obstacle). Scale it to 0 or remove it instead")
+            }
+            if onEgress {
+                guard service.imposedRules?.egressQuarantine.map(isOverruled) ?? true else { return [] }
+                service.editImposedRules { $0.egressQuarantine = quarantine }
+                return [.update(.service(service))]
             }
             if service.quarantine.map(isOverruled) ?? true { service.quarantine = quarantine }
             // A task's own mark hides that of its service from the node.
@@ -89,6 +96,7 @@ struct QuarantineChange {
         var obstacle = NetworkPolicyCheck(store: store).obstacle(of: task).map { $0 + ". Stop its container instead" }
         if task.isAttachment { obstacle = "it is a standalone container. Use `network disconnect` instead" }
         if task.status.state.isTerminal { obstacle = "it has ended" }
+        if onEgress { obstacle = "egress can be closed only for a whole service. Name the service" }
         if let obstacle {
             throw SwarmError(.failedPrecondition, "cannot quarantine task \(task.displayName): \(obstacle)")
         }
@@ -103,7 +111,9 @@ struct QuarantineChange {
     private func release(_ id: ObjectID) throws(SwarmError) -> [StoreAction] {
         if var service = store.services[id] {
             try service.quarantine?.permit(principal, to: "release service \(service.spec.name)")
+            try service.imposedRules?.egressQuarantine?.permit(principal, to: "release service \(service.spec.name)")
             service.quarantine = nil
+            service.editImposedRules { $0.egressQuarantine = nil }
             return [.update(.service(service))]
         }
         var task = try task(id)

@@ -27,8 +27,8 @@ struct NetworkPolicyCheck {
 
     private func check(_ service: Service) throws(SwarmError) {
         if service.spec != store.services[service.id]?.spec { try PeeringCheck(store: store).check(service.spec) }
-        guard Self.list(of: service.spec) != nil || service.quarantine != nil,
-            service.spec != store.services[service.id]?.spec,
+        let mark: Quarantine? = service.quarantine ?? service.imposedRules?.egressQuarantine
+        guard Self.list(of: service.spec) != nil || mark != nil, service.spec != store.services[service.id]?.spec,
             let obstacle = obstacle(in: service.spec)
         else { return }
         guard let label = Self.list(of: service.spec) else {

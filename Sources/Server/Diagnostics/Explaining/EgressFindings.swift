@@ -18,7 +18,9 @@ struct EgressFindings {
         if own == nil, imposed?.closesIngress == true, context.store.routesOnlyThroughIngress(service.spec) {
             rules.append("Its networks are all internal, so it has no egress.")
         }
-        if let ceiling = imposed?.allowTo { rules.append("Its stack's policy allows \(shortened(ceiling)).") }
+        let isClosed: Bool = imposed?.egressQuarantine != nil
+        if isClosed { rules.append("A quarantine has closed its egress.") }
+        if !isClosed, let list = imposed?.allowTo { rules.append("Its stack's policy allows \(shortened(list)).") }
         guard !rules.isEmpty, !service.spec.isExternal else { return nil }
         if let network = unfiltered {
             return context.finding(
@@ -41,6 +43,7 @@ struct EgressFindings {
                     + (imposed?.allowTo == nil ? "" : " A refusal names what its stack's policy must add.")
             ]
         }
+        if isClosed { finding.remedies = ["To reopen it, run `swarmctl quarantine --release \(service.spec.name)`."] }
         finding.details = context.lines(refused) {
             ([$0.destination] + $0.ports).joined(separator: " ")
                 + ": \(Wording.count($0.packets, "packet")), counted \(context.ago($0.lastSeen))"

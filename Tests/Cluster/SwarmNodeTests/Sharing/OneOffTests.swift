@@ -42,6 +42,19 @@ struct OneOffTests {
         #expect(swarm.store.tasks[task.id]?.quarantine == nil)
     }
 
+    @Test mutating func `its egress is closed and reopened with its service's`() throws {
+        let (task, parent) = (try run("x"), try swarm.service("a_db").id)
+        var request: QuarantineRequest = QuarantineRequest(reason: nil)
+        request.isEgressOnly = true
+        try swarm.submit(LeaderCommand.quarantine(parent, request).request())
+        #expect(swarm.store.tasks[task.id]?.imposedRules?.allowTo == "none")
+        #expect(swarm.store.tasks[task.id]?.quarantine == nil && swarm.store.featureLevelInUse == .safeguards)
+        let refusal: String = swarm.refusal { try $0.submit(LeaderCommand.quarantine(task.id, request).request()) }
+        #expect(refusal.contains("only for a whole service"))
+        try swarm.submit(LeaderCommand.release(parent).request())
+        #expect(swarm.store.tasks[task.id]?.imposedRules?.allowTo == nil)
+    }
+
     @Test mutating func `while it writes, neither the service nor another command does`() throws {
         let home = swarm.nodes("a_db")[0]
         try swarm.update("a_db") { $0.scale(to: 0) }

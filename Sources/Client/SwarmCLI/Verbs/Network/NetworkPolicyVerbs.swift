@@ -7,23 +7,37 @@ enum NetworkPolicyVerbs {
         "quarantine", "Cut services or tasks off from their networks, or list those that are",
         usage: "[OPTIONS] [SERVICE|TASK...]", arguments: .any,
         flags: [
+            Flag("egress", .bool, "Close only a service's connections beyond its own networks"),
             ListFlags.format, Flag("quiet", short: "q", .bool, "Only display IDs in the list"),
             Flag("reason", .string, "Note to show in the list"), Flag("release", .bool, "End the quarantine"),
         ]
     ) { invocation in
         let (isRelease, reason) = (invocation.isOn("release"), invocation.flag("reason"))
         guard !isRelease || reason == nil else { throw CommandFailure("--reason cannot be used with --release") }
+        let isEgress: Bool = invocation.isOn("egress")
+        guard !isRelease || !isEgress else {
+            throw CommandFailure("--egress cannot be used with --release, which ends both kinds of quarantine")
+        }
         guard !invocation.arguments.isEmpty else {
-            guard !isRelease, reason == nil else { throw CommandFailure("name at least one service or task") }
+            guard !isRelease, !isEgress, reason == nil else {
+                throw CommandFailure("name at least one service or task")
+            }
             return try await listQuarantines(invocation)
         }
         var hasFailed = false
         for name in invocation.arguments {
             do {
                 let query: Query = reason.map { ["reason": $0] } ?? [:]
-                let entry = try await request(isRelease ? .delete : .post, "quarantines/" + name, query, invocation)
+                // No name has a slash, and one would select another route.
+                guard !name.utf8.contains(UInt8(ascii: "/")) else {
+                    throw SwarmError(.notFound, "service or task \(name.printable) not found")
+                }
+                let path: String = "quarantines/" + name + (isEgress ? "/egress" : "")
+                let entry = try await request(isRelease ? .delete : .post, path, query, invocation)
                 for warning in texts(entry["Warnings"]) { invocation.console.complain("WARNING: \(warning)") }
                 invocation.console.print(name)
+            } catch let error as SwarmError where isEgress && EngineRefusal.isUnknownRoute(error) {
+                throw CommandFailure("this daemon does not support --egress: connect to a current release of swarmd")
             } catch let error as SwarmError where !error.isUnreachable {
                 invocation.console.complain(error.description)
                 hasFailed = true

@@ -81,7 +81,10 @@ enum ServiceRestart {
     }
 
     private static func quarantinedIDs(_ client: EngineClient) async throws(SwarmError) -> Set<ObjectID> {
-        do { return Set(try await client.json("/swarmd/quarantines").elements.compactMap { $0["ID"]?.text }) } catch {
+        do {
+            let entries: [JSONValue] = try await client.json("/swarmd/quarantines").elements
+            return Set(entries.filter { $0["Kind"]?.text != "egress" }.compactMap { $0["ID"]?.text })
+        } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
             return []
         }

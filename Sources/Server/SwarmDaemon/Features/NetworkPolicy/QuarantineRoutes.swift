@@ -10,7 +10,7 @@ import SwarmNode
 enum QuarantineRoutes {
     private struct Entry: Encodable {
         var id: ObjectID
-        /// `service` or `task`.
+        /// `service`, `task`, or `egress` for a service of which only that is closed.
         var kind: String
         var name: String
         /// Nil after a release.
@@ -18,9 +18,10 @@ enum QuarantineRoutes {
         var reason: String?
         var warnings: [String]?
 
-        init(_ service: Service) {
-            (id, kind, name) = (service.id, "service", service.spec.name)
-            (since, reason) = (service.quarantine?.since, service.quarantine?.reason)
+        init(_ service: Service, ofEgress: Bool = false) {
+            let mark: Quarantine? = (ofEgress ? nil : service.quarantine) ?? service.imposedRules?.egressQuarantine
+            (id, kind, name) = (service.id, mark == service.quarantine ? "service" : "egress", service.spec.name)
+            (since, reason) = (mark?.since, mark?.reason)
         }
 
         init(_ task: SwarmTask) {
@@ -39,14 +40,24 @@ enum QuarantineRoutes {
             let visible = Visibility(request.principal, store)
             var entries: [Entry] = []
             store.services.forEach { if $0.quarantine != nil, visible.includes($0) { entries.append(Entry($0)) } }
+            store.services.forEach { service in
+                guard service.imposedRules?.egressQuarantine != nil, visible.includes(service) else { return }
+                entries.append(Entry(service, ofEgress: true))
+            }
             store.tasks.forEach { task in
                 guard task.hasOwnQuarantine, !task.status.state.isTerminal, visible.includes(task) else { return }
                 entries.append(Entry(task))
             }
-            return try .report(entries.sorted { ($0.name, $0.id) < ($1.name, $1.id) })
+            return try .report(entries.sorted { ($0.name, $0.id, $0.kind) < ($1.name, $1.id, $1.kind) })
         }
         router.on(.POST, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
             let payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
+            return try await change(request, api) { .quarantine($0, payload) }
+        }
+        // A daemon of an earlier release would ignore a parameter, and cut off everything.
+        router.on(.POST, "/swarmd/quarantines/{id}/egress", access: .operator, stacks: .filtered) { request in
+            var payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
+            payload.isEgressOnly = true
             return try await change(request, api) { .quarantine($0, payload) }
         }
         router.on(.DELETE, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
