@@ -15,7 +15,9 @@ struct VolumeStatusText {
                 Column("Users", "USERS"), Column("OldCopies", "OLD COPIES"), Column("LastBackup", "LAST BACKUP"),
                 Column("Snapshot", "SNAPSHOT"), Column("OnLoss", "ON LOSS"), Column("Operation", "OPERATION"),
                 Column("Error", "ERROR"), Column("Verified", "VERIFIED"), Column("Data", "DATA"),
-                Column("Backup", "BACKUP"),
+                Column("Backup", "BACKUP"), Column("LastBackupAt", "BACKED UP AT"), Column("VerifiedAt", "VERIFIED AT"),
+                Column("VerifiedSnapshot", "VERIFIED SNAPSHOT"), Column("Check", "CHECK"),
+                Column("BackupFailedAt", "BACKUP FAILED AT"), Column("VerifyFailedAt", "VERIFY FAILED AT"),
             ], shown: ["Name", "Node", "State", "Size", "Users", "OldCopies", "LastBackup", "Verified", "Data"],
             quietKey: "Name",
             rows: volumes.sorted { NaturalOrder.precedes($0.name, $1.name) }.map(row))
@@ -42,7 +44,14 @@ struct VolumeStatusText {
             "Data": Set(mounts.map(\.fate.text)).sorted().joined(separator: ", "),
             "Backup": Set(mounts.map(\.backupText)).sorted().joined(separator: ", "),
         ]
-        return cells.mapValues { .string(($0 ?? "").printable) }
+        let dated: [String: String?] = [
+            "LastBackupAt": volume.lastBackup?.endedAt.description,
+            "VerifiedAt": volume.lastVerification?.time.description,
+            "VerifiedSnapshot": volume.lastVerification?.snapshot, "Check": volume.lastVerification?.check?.text,
+            "BackupFailedAt": volume.failedBackup?.endedAt.description,
+            "VerifyFailedAt": volume.failedVerification?.time.description,
+        ]
+        return cells.merging(dated) { $1 }.mapValues { .string(($0 ?? "").printable) }
     }
 
     /// What follows the table if one volume was named.

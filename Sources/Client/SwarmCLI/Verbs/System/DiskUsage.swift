@@ -6,7 +6,7 @@ package import SwarmCore
 extension SystemVerbs {
     static let command = Command(
         "system", "Manage Docker",
-        children: [diskUsage, events, info, prune, DialStdio.command, HostedOperation.command])
+        children: [diskUsage, events, ExpiriesVerb.command, info, prune, DialStdio.command, HostedOperation.command])
 
     static let diskUsage = Command(
         "df", "Show docker disk usage",
