@@ -48,6 +48,7 @@ import Testing
         #expect(await api.call(.GET, "/swarmd/services/web/history").body.contains(#""Revision":2"#))
         #expect(await api.call(.POST, "/swarmd/services/web/rollback?to=x").status == 400)
         #expect(await api.call(.POST, "/swarmd/services/web/rollback?to=7").status == 404)
+        #expect(await api.call(.POST, "/swarmd/services/web/rollback?to=1&from=3").body.contains("has changed"))
         #expect(await api.call(.POST, "/swarmd/services/web/rollback?to=1").status == 204)
         let service: Service? = api.node.snapshot().services["s1"]
         #expect(service?.registryAuth == "old-credential" && service?.canary == nil)

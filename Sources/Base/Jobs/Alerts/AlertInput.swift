@@ -40,7 +40,9 @@ package struct AlertInput: Sendable, Equatable, Codable {
             else { return nil }
             return "SWARMD_ALERT_LABEL_\(label.key)=\(Self.escapingTemplates(value))"
         }
+        let start: Timestamp? = (try? JSONValue(parsing: Array(json.utf8)))?["startsAt"]?.text.flatMap { Timestamp($0) }
         return ["SWARMD_ALERT=" + Self.escapingTemplates(json)] + variables
+            + (start.map { ["SWARMD_ALERT_STARTS_AT=\($0)"] } ?? [])
     }
 
     private var labels: JSONValue? { (try? JSONValue(parsing: Array(json.utf8)))?["labels"] }

@@ -27,7 +27,11 @@ struct RolloutRoutes: Sendable {
                 throw SwarmError(.invalidArgument, "invalid revision: to must be a number from the service's history")
             }
             return try await submit(request) { service, store in
-                try ServiceHistory(of: service, in: store).rollback(to: number)
+                let history: ServiceHistory = try ServiceHistory(of: service, in: store)
+                if let seen = request.value("from"), seen != history.revisions.last.map({ String($0.number) }) {
+                    throw SwarmError(.failedPrecondition, "service \(service.spec.name) has changed: try again")
+                }
+                return try history.rollback(to: number)
             }
         }
         router.on(.POST, "/swarmd/services/{id}/promote", access: .deployer, stacks: .filtered) { request in

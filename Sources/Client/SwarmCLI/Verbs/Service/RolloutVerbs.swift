@@ -82,7 +82,7 @@ enum RolloutVerbs {
         }
     }
 
-    private static func path(_ service: Service, _ name: String) -> String { "/swarmd/services/\(service.id)/\(name)" }
+    static func path(_ service: Service, _ name: String) -> String { "/swarmd/services/\(service.id)/\(name)" }
     private static var now: Timestamp { Timestamp(nanoseconds: WallClock.nanoseconds) }
 }
 

@@ -48,12 +48,18 @@ package enum TimeArgument {
     package static func parse(
         _ text: String, named name: String = "since", now: Timestamp
     ) throws(SwarmError) -> String {
-        if let ago = try? GoDuration.parse(text) { return format(now + .nanoseconds(-ago)) }
-        if !text.isEmpty, text.allSatisfy({ $0.isASCII && $0.isNumber || $0 == "." }) { return text }
+        let isNumber: Bool = !text.isEmpty && text.allSatisfy { $0.isASCII && $0.isNumber || $0 == "." }
+        if isNumber, (try? GoDuration.parse(text)) == nil { return text }
+        return format(try time(text, named: name, now: now))
+    }
+
+    /// A date, or a duration before `now`.
+    static func time(_ text: String, named name: String, now: Timestamp) throws(SwarmError) -> Timestamp {
+        if let ago = try? GoDuration.parse(text) { return now + .nanoseconds(-ago) }
         // Days and local times without a zone are completed to full times in UTC.
         let completions = ["", "Z", ":00Z", "T00:00:00Z"]
         for completion in completions {
-            if let time = Timestamp(text + completion) { return format(time) }
+            if let time = Timestamp(text + completion) { return time }
         }
         throw SwarmError(
             .invalidArgument,

@@ -75,11 +75,13 @@ enum ServiceVerbs {
         flags: [
             ServiceFlags.detach, ServiceFlags.quiet,
             Flag("to", .uint, "Revision to roll back to, as listed by `service history`"),
-        ]
+        ] + SuspectUpdate.flags
     ) { invocation in
         let name = invocation.arguments[0]
         let service = try await invocation.client.service(name)
-        if let revision = invocation.flag("to") {
+        if SuspectUpdate.flags.contains(where: { invocation.flag($0.name) != nil }) {
+            guard try await SuspectUpdate.rollBack(service, invocation) else { return }
+        } else if let revision = invocation.flag("to") {
             let warnings = try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation.client)
             for warning in warnings { invocation.console.complain(warning) }
         } else {
