@@ -165,6 +165,9 @@ package struct ContainerRequest: Sendable, Equatable {
     package var imageRule: ImageRule?
     /// The stack of a task's service, which decides who may read its log after both are removed.
     package var stack: String?
+    /// The names of a task's service and node in the swarm, for its log.
+    package var serviceName: String?
+    package var nodeName: String?
     package var healthProbe: HealthProbe?
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }

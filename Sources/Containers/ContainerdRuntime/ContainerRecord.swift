@@ -45,6 +45,9 @@ struct ContainerRecord: Codable, Sendable {
     var taskHost: HostSettings?
     /// As ``ContainerRequest/stack``. Nil in older records.
     var stack: String?
+    /// As ``ContainerRequest/serviceName`` and ``ContainerRequest/nodeName``. Nil in older records.
+    var serviceName: String?
+    var nodeName: String?
     /// Where its image has processes begin. Nil in older records.
     var imageDirectory: String?
     /// `80/tcp`: what its image exposes. Nil in older records.

@@ -124,7 +124,7 @@ extension ContainerdRuntimeService {
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = ControlGroupSupport.supported(request).standalone
             record.taskHost = request.taskHost
-            record.stack = request.stack
+            (record.stack, record.serviceName, record.nodeName) = (request.stack, request.serviceName, request.nodeName)
             record.runtime = runtime.name == NodeRuntimes.runc ? nil : runtime.name
             try LogStore.check(record)
             logStore.open(record)

@@ -1,4 +1,5 @@
 import APITypes
+import Admission
 import EngineHTTP
 import NIOCore
 import NIOHTTP1
@@ -120,6 +121,7 @@ extension EngineRoutes {
             throw SwarmError(.unknown, "subnet size is out of range: \(asked.subnetSize)")
         }
         asked.spec = body.Spec ?? ClusterSpec()
+        try LogDriverCheck.checkDefault(of: asked.spec, replacing: nil)
         if body.AutoLockManagers == true { asked.spec.encryptionConfig = EncryptionConfig(autoLockManagers: true) }
         guard case .created(let id, _) = try await node.submit(.initializeSwarm(asked), as: request.principal) else {
             return Response(.ok)

@@ -10,7 +10,7 @@ package struct Collector: Sendable, Equatable {
         case gelfDatagrams(LogCompression?)
     }
 
-    package enum SyslogFormat: String, Sendable { case unix = "", rfc3164, rfc5424, rfc5424micro }
+    package enum SyslogFormat: String, Sendable { case unix = "", rfc3164, rfc5424, rfc5424micro, swarm }
 
     package struct TLSFiles: Sendable, Equatable {
         package var authority: String?
@@ -51,7 +51,7 @@ package struct Collector: Sendable, Equatable {
     private static let countRange = 0...Int(Int32.max)
 
     private mutating func readSyslog(_ values: LogOptionValues) throws(SwarmError) {
-        var usesTLS = false
+        var (usesTLS, usesTCP): (Bool, Bool) = (false, false)
         if let text = values.text("syslog-address") {
             guard let address = CollectorAddress(url: text, defaultPort: 514) else {
                 throw SwarmError(.invalidArgument, "syslog-address should be in form proto://address, got \(text)")
@@ -59,6 +59,7 @@ package struct Collector: Sendable, Equatable {
             addresses = [address]
             if case .unixStream(let path) = address { addresses.append(.unixDatagram(path: path)) }
             if case .tls = address { usesTLS = true }
+            if case .tcp = address { usesTCP = true }
         } else {
             addresses = [.unixDatagram(path: "/dev/log"), .unixStream(path: "/dev/log")]
         }
@@ -70,7 +71,9 @@ package struct Collector: Sendable, Equatable {
             throw SwarmError(.invalidArgument, "Invalid syslog format")
         }
         let isRFC5424 = layout == .rfc5424 || layout == .rfc5424micro
-        format = .syslog(layout, facility: facility, hasLengthPrefix: usesTLS && isRFC5424)
+        // With a length, the collector drops a message that a broken connection has cut off.
+        let isCounted: Bool = layout == .swarm ? usesTLS || usesTCP : usesTLS && isRFC5424
+        format = .syslog(layout, facility: facility, hasLengthPrefix: isCounted)
         // Docker skips verification if the option is present at all. An explicit "false" is obeyed here.
         let skip = "syslog-tls-skip-verify"
         tls = TLSFiles(

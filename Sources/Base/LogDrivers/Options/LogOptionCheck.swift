@@ -24,6 +24,21 @@ package enum LogOptionCheck {
         return driver
     }
 
+    /// Throws for a swarm's default driver with which some task could not start. It reads no TLS files.
+    package static func checkDefault(driver name: String, options: [String: String]) throws(SwarmError) {
+        do throws(SwarmError) {
+            guard name != "none" else {
+                if options.isEmpty { return }
+                throw SwarmError(.invalidArgument, "the driver none has no options")
+            }
+            _ = try LogRetention(driver: try check(driver: name, options: options), options: options)
+            var origin: LogOrigin = LogOrigin(hostname: "node")
+            (origin.containerID, origin.name) = (String(repeating: "0", count: 64), "service.1.task")
+            (origin.imageID, origin.imageName) = ("sha256:" + origin.containerID, "image:latest")
+            _ = try origin.details(options)
+        } catch { throw SwarmError(.invalidArgument, "invalid default log driver: \(error.message)") }
+    }
+
     /// Whether `logs` may read the node's copy. `cache-disabled` forbids it for drivers with a collector.
     package static func allowsReading(driver: String, options: [String: String]) -> Bool {
         guard LogDriver(name: driver)?.hasCollector == true else { return true }

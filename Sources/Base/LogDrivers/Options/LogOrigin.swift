@@ -15,6 +15,8 @@ package struct LogOrigin: Sendable {
     package var createdAt = Timestamp.zero
     /// The node's host name.
     package var hostname: String
+    /// Nil for a container that is no task's.
+    package var task: TaskOrigin?
 
     /// Every record repeats the tag and the attributes.
     static let attributeBytesMax = 64 * 1024

@@ -16,6 +16,8 @@ package struct LogEnvelope: Codable, Sendable, Equatable {
     var hostname: String
     var tag: String
     var attributes: [String: String]
+    /// Nil unless the driver sends it.
+    var task: TaskOrigin?
 
     package init(driver: LogDriver, options: [String: String], origin: LogOrigin) throws(SwarmError) {
         (self.driver, self.options) = (driver.rawValue, options)
@@ -24,6 +26,7 @@ package struct LogEnvelope: Codable, Sendable, Equatable {
         command = driver == .gelf ? origin.arguments.joined(separator: " ") : ""
         tag = try origin.tag(options) ?? String(origin.containerID.prefix(12))
         attributes = try origin.attributes(options)
+        task = TaskOrigin.isSent(with: options) ? origin.task : nil
     }
 
     /// Roughly the bytes that the envelope adds to a message.

@@ -73,6 +73,7 @@ extension AgentMachine {
         request.logDriver = logDriver?.name ?? ""
         request.logOptions = logDriver?.options ?? [:]
         request.stack = task.serviceLabels?[StackLabel.namespace]
+        (request.serviceName, request.nodeName) = (task.serviceName, facts.hostname)
         return request
     }
 

@@ -18,6 +18,9 @@ extension ControlRequest {
         case .createNetwork(let spec) where spec.isDualStack: [Feature("a network with IPv6", level: .balancing)]
         case .resource(let request): [(try? LeaderCommand(self))?.feature ?? request.feature]
         case .updateSecret(_, _, let spec) where spec.isRotation: [SecretRotation.feature]
+        case .updateSwarm(_, let spec, _):
+            LogDriverCheck.features(
+                of: spec.taskDefaults?.logDriver, replacing: store.cluster?.spec.taskDefaults?.logDriver)
         default: []
         }
     }
@@ -115,6 +118,7 @@ extension ServiceSpec {
             known[kind] == nil && store.nodes.count { $0.description.offersDevices(ofKind: kind) } > 0
         }
         return requiredFeatures(replacing: old) + kinds.map { Feature("the CDI devices \($0)", level: .devices) }
+            + LogDriverCheck.features(of: taskTemplate.logDriver, replacing: old?.taskTemplate.logDriver)
     }
 
     /// Labels that the stored service has already do not count, so it can be updated during an upgrade.

@@ -148,13 +148,17 @@ package struct RequestHandler {
         guard var cluster = store.cluster else { throw notFound("cluster", "default") }
         try requireVersion(version, cluster.version)
         try spec.validate()
+        try LogDriverCheck.checkDefault(of: spec, replacing: cluster.spec)
         let asked = spec.caConfig ?? CAConfig()
         if let change = rotation.root {
             cluster.change(root: change)
         } else if asked.asksForAnotherRoot(after: cluster.lastForcedRotation ?? 0) {
             throw SwarmError(.internal, "failed to rotate the CA: the manager generated no new CA; try again")
         }
+        // Docker's Python library sends a spec of its own making, without this member.
+        let taskDefaults: TaskDefaults? = spec.taskDefaults ?? cluster.spec.taskDefaults
         cluster.spec = spec.withDefaults()
+        cluster.spec.taskDefaults = taskDefaults ?? TaskDefaults()
         // Keys are kept once, and not shown; what was asked for by number is not asked for again.
         cluster.spec.caConfig?.signingCACert = nil
         cluster.spec.caConfig?.signingCAKey = nil

@@ -30,13 +30,11 @@ struct LogStore {
 
     /// Checks the options that depend on the container or on files of this node.
     static func check(_ record: ContainerRecord) throws(SwarmError) {
-        guard let driver = LogDriver(name: record.logDriver ?? ""), let options = record.logOptions, !options.isEmpty
+        guard LogDriver(name: record.logDriver ?? "") != nil, let options = record.logOptions, !options.isEmpty
         else { return }
         do throws(SwarmError) {
             _ = try origin(of: record).details(options)
-            if let collector = try Collector(driver: driver, options: options), case .tls = collector.addresses.first {
-                _ = try StreamConnection.tlsContext(collector.tls)
-            }
+            try CollectorFiles.check(Driver(name: record.logDriver, options: options))
         } catch { throw RequestCheck.loggingFailure(error) }
     }
 
@@ -87,7 +85,11 @@ struct LogStore {
         var name = [UInt8](repeating: 0, count: 256)
         unsafe gethostname(&name, name.count - 1)
         let hostname = String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
-        return LogOrigin(record.info(state: .created, pid: nil), hostname: hostname)
+        var origin: LogOrigin = LogOrigin(record.info(state: .created, pid: nil), hostname: hostname)
+        if let service = record.serviceName {
+            origin.task = TaskOrigin(stack: record.stack, service: service, task: record.name, node: record.nodeName)
+        }
+        return origin
     }
 
     /// Writes the part of Docker's `config.v2.json` from which shippers take a container's name, image and labels.

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import ContainerdRuntime
 import LibCrypto
 import Store
 import SwarmCore
@@ -20,6 +21,9 @@ struct SwarmSettings {
         version: UInt64, _ spec: ClusterSpec, _ asked: SwarmRotation, as principal: Principal
     ) async throws(SwarmError) -> ControlResponse {
         try driver.requireManager()
+        if let log = spec.taskDefaults?.logDriver, log != driver.store.cluster?.spec.taskDefaults?.logDriver {
+            try await BlockingWork.run { () throws(SwarmError) in try CollectorFiles.check(log) }
+        }
         let tokens = try driver.store.cluster?.tlsInfo.trustRoot.flatMap { root throws(SwarmError) in
             try JoinTokens(generatedFor: root)
         }

@@ -1,5 +1,6 @@
 import SwarmClient
 import SwarmCore
+import SwarmModel
 
 /// `swarmctl swarm features`.
 enum SwarmFeatures {
@@ -28,5 +29,24 @@ enum SwarmFeatures {
             .sorted { NaturalOrder.precedes($0[1], $1[1]) }
         return "Feature level: \(cell(report["Level"]))\nLevel in use:  \(cell(report["LevelInUse"]))\n\n"
             + Table([["ID", "HOSTNAME", "STATE", "LEVEL"]] + rows).text
+    }
+}
+
+extension EngineClient {
+    private struct Features: Decodable {
+        let level: FeatureLevel
+
+        enum CodingKeys: String, CodingKey { case level = "Level" }
+    }
+
+    /// Whether every node has this level. Docker Engine has no such route, and a proxy before its socket may refuse it.
+    func supports(_ level: FeatureLevel) async throws(SwarmError) -> Bool {
+        do throws(SwarmError) {
+            let features: Features = try await get("/swarmd/features")
+            return features.level >= level
+        } catch {
+            guard [.notFound, .permissionDenied, .unimplemented].contains(error.code) else { throw error }
+            return false
+        }
     }
 }

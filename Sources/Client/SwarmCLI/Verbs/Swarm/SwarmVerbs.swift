@@ -178,19 +178,23 @@ enum SwarmVerbs {
         "update", "Update the swarm",
         flags: specFlags + [
             Flag("autolock", .bool, "Change manager autolocking setting (true|false)"), VolumeDataVerbs.lossFlag,
+            DefaultLogDriver.flag,
         ]
     ) { invocation in
-        let names = (specFlags.map(\.name) + ["autolock"])
+        let names = (specFlags.map(\.name) + ["autolock", DefaultLogDriver.flag.name])
         guard invocation.flags.isAnySet(names) else {
             guard try await VolumeDataVerbs.applyLossFlag(invocation) else { throw HelpRequest() }
             return invocation.console.print("Swarm updated.")
         }
         let cluster = try await invocation.client.cluster()
         let wasLocked = cluster.isAutolocked
+        let logDefaults: TaskDefaults? = try await DefaultLogDriver.asked(invocation)
         try await invocation.client.editCluster(cluster) { spec throws(SwarmError) in
             spec = try ClusterChange.apply(invocation.flags, to: spec)
+            if let logDefaults { spec.taskDefaults = logDefaults }
         }
         invocation.console.print("Swarm updated.")
+        if logDefaults != nil { invocation.console.print(DefaultLogDriver.notice) }
         if !wasLocked, invocation.isOn("autolock") {
             printUnlockHint(try await invocation.client.unlockKey(), invocation)
         }

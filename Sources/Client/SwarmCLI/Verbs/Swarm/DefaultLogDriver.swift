@@ -1,0 +1,53 @@
+import LogDrivers
+import SwarmClient
+package import SwarmCore
+package import SwarmModel
+
+/// `swarm update --log-driver`.
+package enum DefaultLogDriver {
+    static let flag: Flag = Flag(
+        "log-driver", .string,
+        "Default log driver of new tasks: DRIVER[,OPTION=VALUE...], central for the logs template, or \"\" to clear it")
+
+    static let notice: String = """
+        Running tasks keep their log driver, and so do services that name their own.
+        To move a service's tasks now: swarmctl service update --force SERVICE
+        """
+
+    /// The options of `syslog` for the store of the `logs` template.
+    private static let central: [String: String] = [
+        "syslog-address": "tcp://127.0.0.1:5514", "syslog-format": "swarm",
+    ]
+
+    /// Nil for the empty text. It is checked here too, because an earlier daemon would store any driver.
+    package static func parse(_ text: String) throws(SwarmError) -> Driver? {
+        guard !text.isEmpty else { return nil }
+        let fields: [String] = try CommaFields.parse(text)
+        var (name, options): (String, [String: String]) = (fields.first ?? "", [:])
+        if name == "central" { (name, options) = (LogDriver.syslog.rawValue, central) }
+        guard name == "none" || LogDriver(rawValue: name) != nil else {
+            let known: String = LogDriver.allCases.map(\.rawValue).joined(separator: ", ")
+            throw SwarmError(.invalidArgument, "unknown log driver '\(name)': use central, \(known) or none")
+        }
+        for field in fields.dropFirst() {
+            guard case (let key, let value?) = field.keyAndValue else {
+                throw SwarmError(.invalidArgument, "invalid log option '\(field)': write OPTION=VALUE")
+            }
+            options[key] = value
+        }
+        try LogOptionCheck.checkDefault(driver: name, options: options)
+        return Driver(name: name, options: options.isEmpty ? nil : options)
+    }
+
+    /// Nil without the flag.
+    static func asked(_ invocation: Invocation) async throws -> TaskDefaults? {
+        guard invocation.flags.isSet(flag.name) else { return nil }
+        let driver: Driver? = try parse(invocation.flags.text(flag.name) ?? "")
+        if TaskOrigin.isSent(with: driver?.options), try await !invocation.client.supports(.safeguards) {
+            throw CommandFailure(
+                "some nodes run a release that cannot send central logs, and would fail every new task. "
+                    + "Upgrade them first: see swarmctl swarm features")
+        }
+        return TaskDefaults(logDriver: driver)
+    }
+}

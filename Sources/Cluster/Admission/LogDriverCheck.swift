@@ -1,0 +1,18 @@
+import LogDrivers
+package import SwarmCore
+package import SwarmModel
+
+/// What a swarm checks of a log driver before any task uses it.
+package enum LogDriverCheck {
+    /// Refuses a default with which tasks could not start. One that is stored already blocks no other change.
+    package static func checkDefault(of spec: ClusterSpec, replacing old: ClusterSpec?) throws(SwarmError) {
+        guard let driver = spec.taskDefaults?.logDriver, driver != old?.taskDefaults?.logDriver else { return }
+        try LogOptionCheck.checkDefault(driver: driver.name ?? "", options: driver.options ?? [:])
+    }
+
+    /// A node of an earlier release would fail every task that has this driver.
+    package static func features(of driver: Driver?, replacing old: Driver?) -> [Feature] {
+        guard TaskOrigin.isSent(with: driver?.options), !TaskOrigin.isSent(with: old?.options) else { return [] }
+        return [Feature("the log option syslog-format=swarm", level: .safeguards)]
+    }
+}

@@ -1,0 +1,61 @@
+import Ports
+import Store
+import SwarmCore
+import SwarmModel
+import Testing
+
+@testable import SwarmNode
+
+@Suite struct DefaultLogTests {
+    private static let central: Driver = Driver(name: "syslog", options: ["syslog-format": "swarm"])
+    private var node: NodeHarness = NodeHarness()
+
+    init() { node.start() }
+
+    private var stored: Driver? { node.store.cluster?.spec.taskDefaults?.logDriver }
+
+    /// Returns the reason for a refusal.
+    private mutating func update(_ defaults: TaskDefaults?) throws -> String? {
+        let cluster: Cluster = try #require(node.store.cluster)
+        var spec: ClusterSpec = cluster.spec
+        spec.taskDefaults = defaults
+        let result = node.request(.updateSwarm(version: cluster.version.index, spec, SwarmRotation()))
+        guard case .failure(let error)? = result else { return nil }
+        return error.message
+    }
+
+    @Test mutating func `the leader refuses a default that would fail tasks`() throws {
+        let refusal: String? = try update(TaskDefaults(logDriver: Driver(name: "loki")))
+        #expect(refusal?.contains("no log driver named 'loki'") == true && stored == nil)
+    }
+
+    @Test mutating func `a spec without task defaults keeps them, and empty ones clear them`() throws {
+        let refusals: [String?] = [try update(TaskDefaults(logDriver: Self.central)), try update(nil)]
+        #expect(refusals == [nil, nil] && stored == Self.central)
+        let refusal: String? = try update(TaskDefaults())
+        #expect(refusal == nil && stored == nil)
+    }
+
+    @Test mutating func `the format waits for the last node's upgrade`() throws {
+        var description: NodeDescription = NodeDescription(hostname: "old")
+        description.featureLevel = .mesh
+        try node.demand(
+            .joinSwarm(NodeJoin(nodeID: "n2", role: "worker", description: description, address: "198.18.0.12")))
+        let refusal: String? = try update(TaskDefaults(logDriver: Self.central))
+        #expect(refusal?.contains("syslog-format=swarm needs feature level 17") == true && stored == nil)
+        var spec: ServiceSpec = NodeHarness.spec("web")
+        spec.taskTemplate.logDriver = Self.central
+        let request: ControlRequest = .createService(spec, registryAuth: nil)
+        #expect(request.requiredFeatures(in: node.store).map(\.level) == [.safeguards])
+    }
+
+    @Test mutating func `a container's labels do not choose the names in its log`() throws {
+        var spec: ServiceSpec = NodeHarness.spec("shop_web")
+        spec.labels = [StackLabel.namespace: "shop"]
+        spec.taskTemplate.containerSpec?.labels = [StackLabel.namespace: "bank", Label.serviceName: "bank_db"]
+        _ = try node.createService(spec)
+        let request: ContainerRequest = try #require(node.requests.values.first)
+        #expect(request.stack == "shop" && request.serviceName == "shop_web")
+        #expect(request.nodeName == node.store.nodes.sorted.first?.description.hostname)
+    }
+}
