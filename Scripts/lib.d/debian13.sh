@@ -99,3 +99,27 @@ debian13_clients() {
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's Docker client" >&2; return 1; }
   echo "$prefix"
 }
+
+# debian13_victoria_logs: prints a directory with `victoria-logs` and `vmauth`. Debian 13 packages only their source,
+# so the first use builds them, in about two minutes. They are static, and VictoriaLogs lacks its web interface.
+debian13_victoria_logs() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-victoria-logs
+  local module=github.com/VictoriaMetrics/VictoriaMetrics
+  mkdir -p "$prefix"
+  (
+    flock 9 || exit
+    [ ! -d "$prefix/bin" ] || exit 0
+    rm -rf "${prefix:?}/root"
+    debian_unpack trixie "$prefix/root" golang-go golang-github-victoriametrics-{victoriametrics,metricsql}-dev \
+      golang-github-victoriametrics-{metrics,easyproto,fastcache}-dev golang-github-cespare-xxhash-dev \
+      golang-github-valyala-{quicktemplate,fastjson,fastrand,histogram}-dev golang-github-golang-snappy-dev \
+      golang-github-klauspost-compress-dev golang-golang-x-{sys,net,oauth2}-dev golang-gopkg-yaml.v2-dev || exit
+    go=("$prefix"/root/usr/lib/go-1.*/bin/go)
+    export GOPATH=$prefix/root/usr/share/gocode GOCACHE=$prefix/root/cache GO111MODULE=off CGO_ENABLED=0
+    mkdir -p "$GOPATH/src/$module/app/vlselect/vmui"
+    touch "$GOPATH/src/$module/app/vlselect/vmui/index.html"
+    nice "${go[0]}" build -ldflags '-s -w' -o "$prefix/root/built/" "$module"/app/{victoria-logs,vmauth} &&
+      mv "$prefix/root/built" "$prefix/bin" && rm -r "${prefix:?}/root"
+  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not build Debian 13's VictoriaLogs" >&2; return 1; }
+  echo "$prefix/bin"
+}
