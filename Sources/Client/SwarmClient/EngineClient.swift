@@ -29,9 +29,12 @@ package final class EngineClient: Sendable {
     /// Receives the warnings of those of Docker's routes whose responses have no field for them.
     private let warn: @Sendable (String) -> Void
 
+    /// With `resolvesAlone`, the client gets a thread until the process ends. Clients that share one look up names in
+    /// turn, so a name without an answer would delay the others.
+    ///
     /// - Throws: `.invalidArgument` when a file of the host's TLS cannot be used.
     package init(
-        host: EngineHost, token: BearerToken? = nil, traceParent: String? = nil,
+        host: EngineHost, token: BearerToken? = nil, traceParent: String? = nil, resolvesAlone: Bool = false,
         warn: @escaping @Sendable (String) -> Void = { _ in }
     ) throws(SwarmError) {
         (self.host, self.token, self.warn) = (host, token, warn)
@@ -48,7 +51,17 @@ package final class EngineClient: Sendable {
             let started = try SSHRelay(destination)
             (address, relay) = (.unix(path: started.path), started)
         }
-        http = .make(tls: tls, timeout: .init(connect: .seconds(Self.connectTimeoutSeconds)), allowsHTTP2: true)
+        var loops: any EventLoopGroup = HTTPClient.defaultEventLoopGroup
+        if resolvesAlone, case .tcp = host.transport { loops = MultiThreadedEventLoopGroup(numberOfThreads: 1) }
+        http = .make(
+            tls: tls, timeout: .init(connect: .seconds(Self.connectTimeoutSeconds)), allowsHTTP2: true,
+            eventLoops: loops)
+    }
+
+    /// Ends ssh at once. Unlike ``shutDown()``, it does not wait for a connection that is still being made.
+    package func abandon() {
+        relay?.shutDown()
+        Task { [http] in try? await http.shutdown() }
     }
 
     package func shutDown() async {

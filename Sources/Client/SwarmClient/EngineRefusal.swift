@@ -23,6 +23,11 @@ package enum EngineRefusal {
         response.code == .notFound && response.message.hasSuffix("page not found")
     }
 
+    /// Whether a manager refused because the swarm has no leader.
+    package static func isLeaderless(_ response: SwarmError) -> Bool { response.message.contains(noLeader) }
+
+    private static let noLeader: String = "The swarm does not have a leader"
+
     private static func code(status: Int, message: String) -> SwarmError.Code {
         // The status of this one depends on the engine's version.
         if message.contains("update out of sequence") { return .outdatedVersion }
@@ -35,7 +40,7 @@ package enum EngineRefusal {
         case 501: .unimplemented
         case 503: .unavailable
         // Docker's status for a lost quorum, which may be back in a moment.
-        case 500 where message.contains("The swarm does not have a leader"): .unavailable
+        case 500 where message.contains(noLeader): .unavailable
         default: .unknown
         }
     }

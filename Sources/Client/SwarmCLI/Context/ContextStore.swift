@@ -45,9 +45,19 @@ package struct ContextStore: Sendable {
     /// The contexts without their TLS files, and an error for each that cannot be read.
     package func list() -> (contexts: [DockerContext], errors: [SwarmError]) {
         var (contexts, errors) = ([DockerContext](), [SwarmError]())
-        for entry in (try? LocalFile.names(in: directory + "/contexts/meta")) ?? [] {
-            let path = "\(directory)/contexts/meta/\(entry)/meta.json"
-            guard LocalFile.isPlain(path) == true else { continue }
+        // A directory that `sudo` left behind hides contexts, and that must not look as if there were none.
+        func entries(_ folder: String) -> [String] {
+            guard LocalFile.isFolder(folder) == true else { return [] }
+            do throws(SwarmError) { return try LocalFile.names(in: folder) } catch {
+                errors.append(error)
+                return []
+            }
+        }
+        guard entries(directory + "/contexts").contains("meta") else { return (contexts, errors) }
+        for entry in entries(directory + "/contexts/meta") {
+            let folder: String = "\(directory)/contexts/meta/\(entry)"
+            let path: String = folder + "/meta.json"
+            guard entries(folder).contains("meta.json"), LocalFile.isPlain(path) == true else { continue }
             do { contexts.append(try Self.read(path)) } catch { errors.append(error) }
         }
         return (contexts, errors)

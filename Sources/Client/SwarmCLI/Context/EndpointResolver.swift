@@ -16,10 +16,20 @@ struct EndpointResolver {
 
     init(_ invocation: Invocation) { self.init(invocation.globals, invocation.environment) }
 
+    /// Whether a flag or a variable names the daemon, so that the current context has no effect.
+    var isOverridden: Bool {
+        let contexts: [String?] = [flags.text("context"), environment["DOCKER_CONTEXT"]]
+        return ContextSelection.address(flags, environment) != nil || contexts.contains { $0?.isEmpty == false }
+    }
+
+    /// Whether the default context stands for a daemon. On a laptop, it usually does not.
+    var hasDefaultDaemon: Bool { ContextSelection.address(flags, environment) != nil || isSwarmdHost }
+
+    private var isSwarmdHost: Bool { Self.swarmdPaths.contains { LocalFile.isFolder($0) != nil } }
+
     /// Like Docker's client, warns about an unreadable `config.json` and continues without it.
     func selection(warn: (String) -> Void) throws(SwarmError) -> ContextSelection {
-        let isSwarmdHost = Self.swarmdPaths.contains { LocalFile.isFolder($0) != nil }
-        return try ContextSelection(flags: flags, environment: environment, isSwarmdHost: isSwarmdHost) {
+        try ContextSelection(flags: flags, environment: environment, isSwarmdHost: isSwarmdHost) {
             do throws(SwarmError) {
                 return try store.current()
             } catch {

@@ -9,12 +9,7 @@ struct FleetContexts {
 
     init(_ invocation: Invocation) { (self.invocation, resolver) = (invocation, EndpointResolver(invocation)) }
 
-    /// Whether a flag or a variable names the daemon, so that the current context has no effect.
-    private var isOverridden: Bool {
-        let contexts: [String?] = [invocation.globals.text("context"), invocation.environment["DOCKER_CONTEXT"]]
-        return ContextSelection.address(invocation.globals, invocation.environment) != nil
-            || contexts.contains { $0?.isEmpty == false }
-    }
+    private var isOverridden: Bool { resolver.isOverridden }
 
     /// The selected swarm, or nil if there is certainly none. A manager that is only unreachable is an error.
     func selectedSwarm() async throws -> Cluster? {

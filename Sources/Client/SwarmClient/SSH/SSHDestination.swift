@@ -16,6 +16,9 @@ package struct SSHDestination: Sendable, Equatable {
     package var preference = Preference.swarmd
     /// Whether `ssh` may prompt for a password or to confirm a host key.
     package var allowsPrompts = true
+    /// Whether ssh and what it starts, such as the ssh of a `ProxyJump`, get no terminal and are all ended with the
+    /// client. They do not see the token's variable, which a `SendEnv` would pass to every host.
+    package var isConfined: Bool = false
     /// Whether a user other than root runs the remote command through `sudo`.
     package var usesSudo: Bool = false
     /// More of ssh's `-o` options.
@@ -81,6 +84,8 @@ package struct SSHDestination: Sendable, Equatable {
     var connectionArguments: [String] {
         var words = ["-T", "-o", "ConnectTimeout=\(Self.connectTimeoutSeconds)"]
         if !allowsPrompts { words += ["-o", "BatchMode=yes"] }
+        // A `ControlPersist` would leave a new master behind. One that exists is still used.
+        if isConfined { words += ["-o", "ControlMaster=no"] }
         if let user { words += ["-l", user] }
         if let port { words += ["-p", String(port)] }
         return words + options.flatMap { ["-o", $0] } + ["--", host]

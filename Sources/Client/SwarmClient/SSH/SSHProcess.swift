@@ -8,6 +8,7 @@ struct SSHProcess {
     private static let errorBytesMax = 4096
     /// util-linux's launcher, which has the kernel end ssh when this process ends, however that happens.
     private static let launcher = ["/usr/bin/setpriv", "--pdeathsig", "TERM", "--"]
+    private static let confinement: [String] = ["env", "-u", BearerToken.variable, "SSH_ASKPASS_REQUIRE=never"]
 
     private let child: ChildProcess
 
@@ -16,11 +17,13 @@ struct SSHProcess {
     /// The calling thread must live until `wait` returns, because the parent-death signal is tied to it.
     init(_ destination: SSHDestination, connection: CInt) throws(SwarmError) {
         let hasLauncher = unsafe access(Self.launcher[0], X_OK) == 0
-        let words = (hasLauncher ? Self.launcher : []) + ["ssh"] + destination.arguments
+        let wrappers: [String] = (hasLauncher ? Self.launcher : []) + (destination.isConfined ? Self.confinement : [])
+        let words = wrappers + ["ssh"] + destination.arguments
         var program = Program(words[0], Array(words.dropFirst()), environment: nil)
         (program.input, program.output, program.errors) = (.descriptor(connection), .descriptor(connection), .captured)
         // ssh shares our terminal so that it can prompt. Ctrl-C is ours to handle: `run` forwards it through ssh.
         (program.inheritsShellState, program.blocksInterrupts) = (true, hasLauncher)
+        program.hasOwnSession = destination.isConfined
         do { child = try program.start() } catch {
             let remedy = error.code == ENOENT ? ". Install an OpenSSH client" : ""
             throw SwarmError(.unavailable, "failed to run ssh: \(error.reason)\(remedy)")

@@ -44,10 +44,13 @@ final class SSHRelay: Sendable {
     func shutDown() {
         state.withLock { state in
             state.isClosed = true
-            for id in state.processes { kill(id, SIGTERM) }
+            for id in state.processes { end(id) }
         }
         shutdown(listener, CInt(SHUT_RDWR))
     }
+
+    /// A confined ssh leads a process group.
+    private func end(_ id: pid_t) { _ = destination.isConfined ? kill(-id, SIGKILL) : kill(id, SIGTERM) }
 
     private func acceptConnections() {
         while true {
@@ -68,7 +71,7 @@ final class SSHRelay: Sendable {
         do {
             let process = try SSHProcess(destination, connection: connection)
             state.withLock { state in
-                if state.isClosed { kill(process.id, SIGTERM) }
+                if state.isClosed { end(process.id) }
                 state.processes.insert(process.id)
             }
             let failure = process.wait()

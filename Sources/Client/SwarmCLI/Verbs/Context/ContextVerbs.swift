@@ -5,7 +5,8 @@ import SwarmCore
 enum ContextVerbs {
     static let command = Command(
         "context", "Manage contexts",
-        children: [create, update, list, inspect, show, use, remove, export, importing].map { $0.withoutDaemon() })
+        children: [create, update, list, inspect, show, ContextStatusVerb.command, use, remove, export, importing]
+            .map { $0.withoutDaemon() })
 
     private static let descriptionFlag = Flag("description", .string, "Description of the context")
 
