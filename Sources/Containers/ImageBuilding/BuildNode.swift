@@ -10,6 +10,8 @@ package protocol BuildNode: Sendable {
     var forbidsHostNetwork: Bool { get }
     /// Makes a base image present, applies the image policies, and returns the reference to read it by.
     func baseImage(_ name: String, pulls: Bool) async throws -> String
+    /// Applies the image policies to the result, before any tag moves to it.
+    func admit(result image: String, digest: String) async throws
     /// Nil if the build may use every image of the node.
     func rule(forImage reference: String) -> ImageRule?
     /// Creates a network namespace on the build's network, or with no link at all.

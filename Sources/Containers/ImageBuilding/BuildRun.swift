@@ -64,9 +64,12 @@ struct BuildRun {
             document.record(result.changes, diffIDs: result.layers.diffIDs)
             document.markBuilt(for: options.stack, adding: options.labels)
             let (id, manifest) = try await export.store(document.encoded, result.layers)
-            try await images.name(id, manifest: manifest, as: options.names, movesTags: options.movesTags)
+            try await images.name(id, manifest: manifest, as: options.names)
             let repository = options.names.first.flatMap { ImageReference($0)?.repository }
-            try store.setResult(key, repository.map { "\($0)@\(manifest.digest)" } ?? id)
+            let pinned: String = repository.map { "\($0)@\(manifest.digest)" } ?? id
+            try store.setResult(key, pinned)
+            try await node.admit(result: pinned, digest: manifest.digest)
+            if options.movesTags { try await images.moveTags(options.names, to: id, manifest: manifest) }
             return BuiltImage(id: id, digest: manifest.digest)
         }
     }

@@ -19,8 +19,11 @@ private func spec(_ image: String) -> ServiceSpec {
 
         /// Returns the refusal's code, or nil after applying the request.
         @discardableResult
-        mutating func handle(_ request: ControlRequest, approval: ImageApproval? = nil) -> SwarmError.Code? {
+        mutating func handle(_ request: ControlRequest, approval: ImageApproval? = nil, as caller: Principal = .daemon)
+            -> SwarmError.Code?
+        {
             var handler = RequestHandler(store: store, time: Timestamp(nanoseconds: 1), nodeID: "node")
+            handler.principal = caller
             handler.principal.imageApproval = approval
             var generator = SystemRandomNumberGenerator()
             do { apply(try handler.handle(request, using: &generator).actions) } catch { return error.code }
@@ -55,6 +58,27 @@ private func spec(_ image: String) -> ServiceSpec {
         let current = try leader.store.imageRequirements(stack: nil).approval(of: pinned)
         let codes = [nil, outdated, current].map { leader.handle(create, approval: $0) }
         #expect(codes == [.failedPrecondition, .failedPrecondition, nil])
+    }
+
+    @Test func `only an admin's request for the exempt stack needs no approval, and other rules still hold`() throws {
+        func code(_ image: String, in stack: String, _ role: Role, stacks: [String]? = nil) throws -> SwarmError.Code? {
+            var (leader, service, caller) = (Leader(), spec(image), Principal(.daemon, role: role))
+            (service.name, service.labels, caller.stacks) = ("\(stack)_hook", [StackLabel.namespace: stack], stacks)
+            let scanner = ImageScanner(url: "https://example.com", exemptStack: "scanner")
+            try leader.set(ImagePolicy(allow: ["example.com"], scanner: scanner))
+            return leader.handle(.createService(service, registryAuth: nil), as: caller)
+        }
+        #expect(try code("example.com/hook", in: "scanner", .admin) == nil)
+        #expect(try code("busybox", in: "scanner", .admin) == .permissionDenied)
+        #expect(try code(pinned, in: "shop", .admin) == .failedPrecondition)
+        #expect(try code(pinned, in: "scanner", .operator) == .failedPrecondition)
+        #expect(try code(pinned, in: "scanner", .admin, stacks: ["scanner"]) == .failedPrecondition)
+    }
+
+    @Test func `a scanner that only warns needs neither an approval nor a digest`() throws {
+        var leader = Leader()
+        try leader.set(ImagePolicy(scanner: ImageScanner(url: "https://example.com", mode: "warn")))
+        #expect(leader.handle(.createService(spec("busybox"), registryAuth: nil)) == nil)
     }
 
     @Test func `a service from before the policy can be scaled and fixed, but not rolled back`() throws {

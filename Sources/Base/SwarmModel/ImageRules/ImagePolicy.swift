@@ -20,11 +20,11 @@ package struct ImagePolicy: ResourcePayload, Equatable {
         (self.allow, self.requireDigest, self.keys, self.scanner) = (allow, requireDigest, keys, scanner)
     }
 
-    /// Whether an image must be checked with its registry or a scanner.
-    package var needsVerification: Bool { keys != nil || scanner != nil }
+    /// Whether an image must pass a check with its registry or a scanner.
+    package var needsVerification: Bool { keys != nil || scanner?.onlyWarns == false }
 
     package func validate() throws(SwarmError) {
-        guard allow != nil || requireDigest == true || needsVerification else {
+        guard allow != nil || requireDigest == true || keys != nil || scanner != nil else {
             throw Self.invalid("it has no requirement. To allow every image, remove the policy")
         }
         if let allow {
@@ -73,10 +73,18 @@ package struct ImageScanner: Sendable, Equatable, Codable {
     package var token: String?
     /// In nanoseconds.
     package var timeout: Int64?
+    /// `enforce`, which is the default, or `warn`.
+    package var mode: String?
+    /// The stack whose images are not scanned if an admin deploys them, so that a stopped scanner can be repaired.
+    package var exemptStack: String?
 
-    package init(url: String, token: String? = nil, timeout: Int64? = nil) {
-        (self.url, self.token, self.timeout) = (url, token, timeout)
+    package init(
+        url: String, token: String? = nil, timeout: Int64? = nil, mode: String? = nil, exemptStack: String? = nil
+    ) {
+        (self.url, self.token, self.timeout, self.mode, self.exemptStack) = (url, token, timeout, mode, exemptStack)
     }
+
+    package var onlyWarns: Bool { mode == "warn" }
 
     package var effectiveTimeout: Duration { timeout.map { .nanoseconds($0) } ?? Self.defaultTimeout }
 
@@ -84,7 +92,8 @@ package struct ImageScanner: Sendable, Equatable, Codable {
     package var redacted: ImageScanner {
         let address = String(url.prefix { $0 != "?" })
         return ImageScanner(
-            url: address == url ? url : address + "?<hidden>", token: token.map { _ in "<hidden>" }, timeout: timeout)
+            url: address == url ? url : address + "?<hidden>", token: token.map { _ in "<hidden>" }, timeout: timeout,
+            mode: mode, exemptStack: exemptStack)
     }
 
     /// Errors repeat neither the URL nor the token.
@@ -114,6 +123,12 @@ package struct ImageScanner: Sendable, Equatable, Codable {
         guard effectiveTimeout >= .milliseconds(100), effectiveTimeout <= Self.maximumTimeout else {
             throw ImagePolicy.invalid("the scanner's timeout must be between 100ms and 1m")
         }
+        guard [nil, "enforce", "warn"].contains(mode) else {
+            throw ImagePolicy.invalid("the scanner's mode must be enforce or warn")
+        }
+        if let exemptStack, (try? NameRule.checkFile(exemptStack)) == nil {
+            throw ImagePolicy.invalid("the scanner's exempt stack must be the name of one stack")
+        }
     }
 
     private static func isPrintable(_ text: String) -> Bool { text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f } }
@@ -122,6 +137,8 @@ package struct ImageScanner: Sendable, Equatable, Codable {
         case url = "URL"
         case token = "Token"
         case timeout = "Timeout"
+        case mode = "Mode"
+        case exemptStack = "ExemptStack"
     }
 }
 

@@ -9,7 +9,7 @@ package struct StoredImagePolicy: Sendable, Equatable {
     package let version: UInt64
     /// Nil for the swarm's policy.
     package let stack: String?
-    package let policy: ImagePolicy
+    package fileprivate(set) var policy: ImagePolicy
 
     /// A policy that cannot be decoded throws, so that it refuses every image.
     package init(_ resource: CustomResource) throws(SwarmError) {
@@ -55,15 +55,28 @@ package struct ImageRequirements: Sendable, Equatable {
         }
     }
 
-    package let policies: [StoredImagePolicy]
+    package private(set) var policies: [StoredImagePolicy]
 
     /// `resource` finds an image policy by its resource name.
-    package init(stack: String?, resource: (String) -> CustomResource?) throws(SwarmError) {
+    package init(stack: String?, for caller: Principal? = nil, resource: (String) -> CustomResource?) throws(SwarmError)
+    {
         let names = [StoredImagePolicy.resourceName(stack: nil), stack.map(StoredImagePolicy.resourceName)]
         policies = try names.compactMap { $0.flatMap(resource) }.map(StoredImagePolicy.init)
+        // A deployer could give any service the exempt stack's label.
+        guard let stack, let caller, caller.role == .admin, caller.stacks == nil else { return }
+        for index in policies.indices where policies[index].policy.scanner?.exemptStack == stack {
+            policies[index].policy.scanner = nil
+        }
+    }
+
+    package var withoutScanners: ImageRequirements {
+        var copy: ImageRequirements = self
+        for index in policies.indices { copy.policies[index].policy.scanner = nil }
+        return copy
     }
 
     package var isEmpty: Bool { policies.isEmpty }
+    package var hasScanner: Bool { policies.contains { $0.policy.scanner != nil } }
     package var needsVerification: Bool { policies.contains { $0.policy.needsVerification } }
 
     /// Checks the allowed repositories and the digest, and lists every violation.

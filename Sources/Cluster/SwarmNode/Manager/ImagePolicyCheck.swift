@@ -8,7 +8,7 @@ package import SwarmModel
 /// `failedPrecondition`, and then sends the request again with an approval.
 struct ImagePolicyCheck {
     let store: ObjectStore
-    let approval: ImageApproval?
+    let caller: Principal
 
     func check(_ actions: [StoreAction]) throws(SwarmError) {
         for action in actions {
@@ -20,12 +20,12 @@ struct ImagePolicyCheck {
     }
 
     private func check(_ service: Service) throws(SwarmError) {
-        let requirements = try store.imageRequirements(stack: service.spec.labels?[StackLabel.namespace])
+        let requirements = try store.imageRequirements(stack: service.spec.labels?[StackLabel.namespace], for: caller)
         guard !requirements.isEmpty, let image = service.spec.taskTemplate.containerSpec?.image else { return }
         let extent = ImageRequirements.Extent(from: store.services[service.id]?.spec, to: service.spec)
         guard extent != .nothing else { return }
         try requirements.checkReference(image)
-        guard extent == .everything, !requirements.isApproved(image, by: approval) else { return }
+        guard extent == .everything, !requirements.isApproved(image, by: caller.imageApproval) else { return }
         throw SwarmError(
             .failedPrecondition, "image \(image) has not been verified under the current image policy: try again")
     }
@@ -33,7 +33,9 @@ struct ImagePolicyCheck {
 
 extension ObjectStore {
     /// The image policies for a service or container of this stack.
-    package func imageRequirements(stack: String?) throws(SwarmError) -> ImageRequirements {
-        try ImageRequirements(stack: stack) { resource(ofKind: ImagePolicy.kind, named: $0) }
+    package func imageRequirements(stack: String?, for caller: Principal? = nil) throws(SwarmError)
+        -> ImageRequirements
+    {
+        try ImageRequirements(stack: stack, for: caller) { resource(ofKind: ImagePolicy.kind, named: $0) }
     }
 }

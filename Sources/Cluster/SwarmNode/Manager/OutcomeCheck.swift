@@ -71,7 +71,7 @@ enum OutcomeCheck: CaseIterable {
             }
         case .imagePolicy:
             guard returning == nil else { return }
-            try ImagePolicyCheck(store: store, approval: principal.imageApproval).check(outcome.actions)
+            try ImagePolicyCheck(store: store, caller: principal).check(outcome.actions)
         }
     }
 }

@@ -81,19 +81,19 @@ package struct BuildImageStore: Sendable {
         return (id, target)
     }
 
-    /// Names a stored image `REPOSITORY@DIGEST` for each name. Without names, its ID is its name. With `movesTags`, it
-    /// gets the names' tags too.
-    package func name(
-        _ id: String, manifest target: BlobDescriptor, as names: [String], movesTags: Bool
-    ) async throws(SwarmError) {
+    /// Names a stored image `REPOSITORY@DIGEST` for each name. Without names, its ID is its name.
+    package func name(_ id: String, manifest target: BlobDescriptor, as names: [String]) async throws(SwarmError) {
         let references = names.compactMap { ImageReference($0) }
         let pinned = references.map { "\($0.repository)@\(target.digest)" }
         try await service.putRecords(pinned.isEmpty ? [id] : pinned, target, origin: .build)
-        for name in movesTags ? names : [] {
+        _ = await service.usage.use(id)
+    }
+
+    package func moveTags(_ names: [String], to id: String, manifest target: BlobDescriptor) async throws(SwarmError) {
+        for name in names {
             let tag = try ImageService.canonicalName(name)
             try await service.keepImage(losing: tag, to: id)
             try await service.putRecords([tag], target)
         }
-        _ = await service.usage.use(id)
     }
 }

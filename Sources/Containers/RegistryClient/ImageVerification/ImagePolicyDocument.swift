@@ -18,7 +18,7 @@ package enum ImagePolicyDocument {
         } catch {
             throw ImagePolicy.invalid(
                 "it must be a JSON object with the lists of strings Allow and Keys, the Boolean RequireDigest, and "
-                    + "Scanner with a URL, a Token and a Timeout in nanoseconds")
+                    + "Scanner with a URL, a Token, a Timeout in nanoseconds, a Mode and an ExemptStack")
         }
         try policy.validate()
         _ = try policy.verificationKeys()

@@ -3,28 +3,33 @@ import LibCrypto
 package import SwarmCore
 package import SwarmModel
 
-/// The checks of an image policy that need a registry or a scanner. Every failure is a refusal.
+/// The checks of an image policy that need a registry or a scanner. Every failure is a refusal, unless a scanner only
+/// warns.
 package struct ImageVerifier: Sendable {
     /// The longest wait for the registry in one step: resolving the tag, or finding one policy's signature.
     private static let registryTimeout: Duration = .seconds(30)
     /// The longest time that one verification can take, with both a swarm's and a stack's policy.
-    package static let maximumDuration: Duration = registryTimeout * 3 + ImageScanner.maximumTimeout * 2
+    package static let maximumDuration: Duration = registryTimeout * 3 + ImageScan.maximumDuration * 2
 
     private let settings: RegistrySettings
     private let credentials: RegistryCredentials?
+    package let scan: ImageScan
 
     /// `registryAuth` is an `X-Registry-Auth` header.
-    package init(settings: RegistrySettings, registryAuth: String?) throws(SwarmError) {
-        (self.settings, credentials) = (settings, try RegistryCredentials(header: registryAuth))
+    package init(settings: RegistrySettings, registryAuth: String?, scan: ImageScan) throws(SwarmError) {
+        (self.settings, credentials, self.scan) = (settings, try RegistryCredentials(header: registryAuth), scan)
     }
 
-    /// Returns the image with the digest that was verified. `stack` and `service` are passed to scanners.
+    /// Returns the image with the digest that was verified, and the warnings of the scanners that have allowed it.
     package func verify(
-        _ image: String, against requirements: ImageRequirements, stack: String?, service: String?
-    ) async throws(SwarmError) -> String {
+        _ image: String, against requirements: ImageRequirements
+    ) async throws(SwarmError) -> (image: String, warnings: [String]) {
         var reference = try requirements.checkReference(image)
-        guard requirements.needsVerification else { return image }
-        let digest = try await digest(of: reference, named: image)
+        guard requirements.needsVerification else { return (image, []) }
+        let digest: String
+        do { digest = try await self.digest(of: reference) } catch {
+            throw ImageRequirements.refusal(of: image, [error.message])
+        }
         let pinned = reference.digest == nil ? "\(reference.familiar)@\(digest)" : image
         (reference.tag, reference.digest) = (reference.effectiveTag, digest)
         for stored in requirements.policies where stored.policy.keys != nil {
@@ -34,28 +39,37 @@ package struct ImageVerifier: Sendable {
             }
         }
         // After the signatures, so that a scanner is not sent to fetch an image of unknown origin.
-        let query = ScannerClient.Query(
-            image: reference.canonical, repository: reference.repository, tag: reference.tag, digest: digest,
-            stack: stack, service: service)
-        for stored in requirements.policies {
-            guard let violation = await scannerViolation(stored, query) else { continue }
-            throw ImageRequirements.refusal(of: pinned, [violation])
-        }
-        return pinned
+        let enforcing: [StoredImagePolicy] = requirements.policies.filter { $0.policy.scanner?.onlyWarns == false }
+        let outcome: ImageScan.Outcome = await scan.run(on: reference.canonical, digest: digest, under: enforcing)
+        if let violation = outcome.violation { throw ImageRequirements.refusal(of: pinned, [violation]) }
+        return (pinned, outcome.warnings)
     }
 
-    private func digest(of reference: ImageReference, named image: String) async throws(SwarmError) -> String {
+    /// Asks the scanners that only warn.
+    package func warnings(about image: String, under requirements: ImageRequirements) async -> [String] {
+        let warning: [StoredImagePolicy] = requirements.policies.filter { $0.policy.scanner?.onlyWarns == true }
+        guard !warning.isEmpty, var reference = ImageReference(image) else { return [] }
+        do throws(SwarmError) {
+            let digest: String = try await digest(of: reference)
+            (reference.tag, reference.digest) = (reference.effectiveTag, digest)
+            return await scan.run(on: reference.canonical, digest: digest, under: warning).warnings
+        } catch { return ["image \(image) was not scanned: \(error.message)"] }
+    }
+
+    private func digest(of reference: ImageReference) async throws(SwarmError) -> String {
         if let digest = reference.digest {
             guard ManifestDocument.isDigest(digest) else {
-                throw ImageRequirements.refusal(of: image, ["only sha256 digests can be verified"])
+                throw SwarmError(.invalidArgument, "only sha256 digests can be verified")
             }
             return digest
         }
         do {
             return try await read(reference) { repository throws(SwarmError) in try await repository.resolve().digest }
         } catch {
-            throw ImageRequirements.refusal(
-                of: image, ["the image policy needs its digest, but the tag could not be resolved: \(error)"])
+            throw SwarmError(
+                error.code,
+                "the image policy needs its digest, but the tag could not be resolved: \(error). A loaded image has "
+                    + "no digest: push it, or deploy a build FROM it")
         }
     }
 
@@ -68,14 +82,6 @@ package struct ImageVerifier: Sendable {
             _ = try await repository.resolve()
             try await SignatureSearch.requireSignature(of: digest, by: keys, in: repository)
         }
-    }
-
-    private func scannerViolation(_ stored: StoredImagePolicy, _ query: ScannerClient.Query) async -> String? {
-        guard let scanner = stored.policy.scanner else { return nil }
-        do {
-            return try await ScannerClient(scanner: scanner, settings: settings).rejection(of: query)
-                .map { "the scanner of \(stored.title) rejected it: \($0)" }
-        } catch { return "\(stored.title) requires a scanner's verdict, but the request failed: \(error)" }
     }
 
     /// Tries the mirrors and then the registry, as a pull does.

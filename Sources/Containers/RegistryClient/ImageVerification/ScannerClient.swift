@@ -28,21 +28,39 @@ struct ScannerClient: Sendable {
         }
     }
 
-    private struct Verdict: Decodable {
+    struct Verdict: Decodable {
         var allowed: Bool
         var reason: String?
+        var warning: String?
+        /// The scanner reads the images of this manager, so it can judge one that is in no registry.
+        var isLocal: Bool?
+        /// The scanner wants the image on this manager, and the question again.
+        var needsImage: Bool?
 
         enum CodingKeys: String, CodingKey {
             case allowed = "Allowed"
             case reason = "Reason"
+            case warning = "Warning"
+            case isLocal = "Local"
+            case needsImage = "NeedsImage"
+        }
+
+        /// A scanner may already send one of the last three names with another type.
+        init(from decoder: any Decoder) throws {
+            let fields: KeyedDecodingContainer<CodingKeys> = try decoder.container(keyedBy: CodingKeys.self)
+            allowed = try fields.decode(Bool.self, forKey: .allowed)
+            reason = try fields.decodeIfPresent(String.self, forKey: .reason)
+            warning = try? fields.decode(String.self, forKey: .warning)
+            isLocal = try? fields.decode(Bool.self, forKey: .isLocal)
+            needsImage = try? fields.decode(Bool.self, forKey: .needsImage)
         }
     }
 
     let scanner: ImageScanner
     let settings: RegistrySettings
 
-    /// Returns nil if the scanner allows the image, and otherwise its reason.
-    func rejection(of query: Query) async throws(SwarmError) -> String? {
+    /// The verdict's texts are safe to print, and nil if they are empty.
+    func verdict(on query: Query) async throws(SwarmError) -> Verdict {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         guard let json = try? encoder.encode(query) else { throw SwarmError(.internal, "failed to encode the request") }
@@ -50,10 +68,11 @@ struct ScannerClient: Sendable {
             () async throws(SwarmError) in
             try await post(Array(json))
         }
-        guard let verdict = try? JSONDecoder().decode(Verdict.self, from: Data(body)) else {
+        guard var verdict = try? JSONDecoder().decode(Verdict.self, from: Data(body)) else {
             throw SwarmError(.unknown, "the scanner's response is not a JSON object with the Boolean \"Allowed\"")
         }
-        return verdict.allowed ? nil : printable(verdict.reason ?? "")
+        (verdict.reason, verdict.warning) = (verdict.reason.flatMap(printable), verdict.warning.flatMap(printable))
+        return verdict
     }
 
     /// Returns the body of a response with status 200. Errors contain neither the token nor the URL's query.
@@ -77,10 +96,10 @@ struct ScannerClient: Sendable {
     }
 
     /// One short line for terminals and the audit log. A scanner may quote the request's token.
-    private func printable(_ reason: String) -> String {
+    private func printable(_ reason: String) -> String? {
         let text = scanner.token.map { reason.replacing($0, with: "<hidden>") } ?? reason
         let words = text.unicodeScalars.split { $0 == " " || $0.properties.generalCategory == .control }
         let line = words.map { String($0) }.joined(separator: " ")
-        return line.isEmpty ? "no reason given" : String(line.prefix(Self.maximumReasonLength))
+        return line.isEmpty ? nil : String(line.prefix(Self.maximumReasonLength))
     }
 }

@@ -204,7 +204,8 @@ package struct Rehearsal {
             spec = options.rollback ? old?.previousSpec ?? asked : asked
         default: return (request, caller)
         }
-        let requirements: ImageRequirements = try store.imageRequirements(stack: spec.labels?[StackLabel.namespace])
+        let requirements: ImageRequirements = try store.imageRequirements(
+            stack: spec.labels?[StackLabel.namespace], for: caller)
         guard var image = spec.taskTemplate.containerSpec?.image, !requirements.isApproved(image, by: nil),
             ImageRequirements.Extent(from: old?.spec, to: spec) == .everything,
             (try? requirements.checkReference(image)) != nil

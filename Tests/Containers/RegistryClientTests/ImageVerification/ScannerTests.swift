@@ -2,6 +2,7 @@ import NIOHTTP1
 import RegistryClient
 import SwarmCore
 import SwarmModel
+import Synchronization
 import Testing
 
 private let digest = "sha256:" + String(repeating: "a", count: 64)
@@ -47,6 +48,46 @@ private func reply(_ json: String, status: HTTPResponseStatus = .ok) -> FakeRegi
             let message = try await verify(image, policy(scanner))
             #expect(message.contains(text) && !message.contains("s3cret"))
             #expect(scanner.requests.count == 1)
+        }
+    }
+
+    @Test(
+        arguments: [
+            (nil, #"{"Allowed":true,"Warning":"old\ndatabase"}"#, "\nthe scanner warns of image app:1: old database"),
+            (nil, #"{"Allowed":true,"Warning":[],"Local":1,"NeedsImage":"no"}"#, ""),
+            ("warn", #"{"Allowed":true}"#, ""),
+            (
+                "warn", #"{"Allowed":false,"Reason":"CVE-1"}"#,
+                "\nimage app:1 is admitted with a warning: the scanner of the swarm's image policy would reject it: "
+                    + "CVE-1"
+            ),
+            (
+                "warn", "{}",
+                "\nimage app:1 is admitted with a warning: the swarm's image policy wants a scanner's verdict, but the "
+                    + "request failed: the scanner's response is not a JSON object with the Boolean \"Allowed\""
+            ),
+        ] as [(String?, String, String)])
+    func `a warning admits the image`(mode: String?, response: String, warning: String) async throws {
+        let answer: FakeRegistry.Answer = { _ in reply(response) }
+        try await FakeRegistry.with(answer) { scanner in
+            var policy = policy(scanner)
+            policy.scanner?.mode = mode
+            #expect(try await verify(image, policy) == image + warning)
+            #expect(scanner.requests.count == 1)
+        }
+    }
+
+    @Test func `a scanner that needs the image gets it once, and is asked again`() async throws {
+        let answer: FakeRegistry.Answer = { _ in reply(#"{"Allowed":false,"NeedsImage":true,"Reason":"absent"}"#) }
+        try await FakeRegistry.with(answer) { scanner in
+            let fetched = Mutex<[String]>([])
+            let message = try await verify(image, policy(scanner)) { name in fetched.withLock { $0.append(name) } }
+            #expect(message.hasSuffix("rejected it: absent") && scanner.requests.count == 2)
+            #expect(fetched.withLock { $0 } == ["docker.io/library/app@\(digest)"])
+            let failure = try await verify(image, policy(scanner)) { _ throws(SwarmError) in
+                throw SwarmError(.unauthenticated, "log in")
+            }
+            #expect(failure.hasSuffix("cannot fetch the image for it: log in"))
         }
     }
 

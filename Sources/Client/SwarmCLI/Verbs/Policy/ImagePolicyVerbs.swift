@@ -19,6 +19,11 @@ enum ImagePolicyVerbs {
                 .offering(.files),
             Flag("require-digest", .bool, "Refuse an image that is named without a digest"),
             Flag("scanner", .string, "Require the approval of the webhook at this URL"),
+            Flag(
+                "scanner-exempt-stack", .string, "Do not scan what an admin deploys into this stack, the scanner's own"
+            )
+            .offering(.names(.stack)),
+            Flag("scanner-mode", .string, "Refuse what the scanner rejects, or only warn (\"enforce\", \"warn\")"),
             Flag("scanner-timeout", .positiveDuration, "Longest wait for the scanner", default: "10s"),
             Flag(
                 "scanner-token-file", .string, "File that holds the scanner's bearer token, or \"-\" for standard input"
@@ -31,9 +36,27 @@ enum ImagePolicyVerbs {
         try policy.validate()
         let stack = try stack(invocation)
         // Reports a daemon that is too old before a credential is sent to it.
-        _ = try await listings(invocation)
+        let old = try await listings(invocation).first { $0.stack?.lowercased() == stack?.lowercased() }?.policy
         try await invocation.client.post(path(of: stack), body: policy)
         invocation.console.print("Set \(StoredImagePolicy.title(stack: stack)).")
+        let dropped: [String] = old.map { droppedFlags(of: $0, in: policy) } ?? []
+        guard !dropped.isEmpty else { return }
+        invocation.console.complain(
+            "warning: the new policy replaces one that had \(dropped.joined(separator: ", ")). To keep that, set the "
+                + "policy again with all its flags.")
+    }
+
+    private static func droppedFlags(of old: ImagePolicy, in new: ImagePolicy) -> [String] {
+        var flags: [String] = []
+        if let allow = old.allow, new.allow == nil { flags += allow.prefix(8).map { "--allow \($0.printable)" } }
+        if old.keys != nil, new.keys == nil { flags.append("--key") }
+        if old.requireDigest == true, new.requireDigest != true { flags.append("--require-digest") }
+        if old.scanner != nil, new.scanner == nil { flags.append("--scanner") }
+        guard let old = old.scanner, let new = new.scanner else { return flags }
+        if old.token != nil, new.token == nil { flags.append("--scanner-token-file") }
+        if old.timeout != nil, new.timeout == nil { flags.append("--scanner-timeout") }
+        if let stack = old.exemptStack, new.exemptStack == nil { flags.append("--scanner-exempt-stack \(stack)") }
+        return flags
     }
 
     private static let remove = Command("rm", "Remove the image policy of the swarm or of a stack", flags: [stackFlag])
@@ -64,7 +87,7 @@ enum ImagePolicyVerbs {
             return [
                 listing.stack ?? "(all)", policy.allow?.joined(separator: ",") ?? "(any)",
                 policy.requireDigest == true ? "required" : "optional", String(policy.keys?.count ?? 0),
-                policy.scanner?.url ?? "",
+                (policy.scanner?.url ?? "") + (policy.scanner?.onlyWarns == true ? " (warns)" : ""),
             ]
         }
         invocation.console.write(Table([["STACK", "ALLOW", "DIGEST", "KEYS", "SCANNER"]] + rows).text)
@@ -94,12 +117,14 @@ enum ImagePolicyVerbs {
         if flags.isSet("allow") { policy.allow = flags.list("allow") }
         if flags.isSet("key") { policy.keys = try flags.list("key").map(publicKey) }
         guard let url = flags.text("scanner") else {
-            guard flags.isAnySet(["scanner-timeout", "scanner-token-file"]) else { return policy }
-            throw CommandFailure("--scanner-timeout and --scanner-token-file can only be used with --scanner")
+            let others: [String] = ["scanner-exempt-stack", "scanner-mode", "scanner-timeout", "scanner-token-file"]
+            guard let stray = others.first(where: flags.isSet) else { return policy }
+            throw CommandFailure("--\(stray) can only be used with --scanner")
         }
         policy.scanner = ImageScanner(
             url: url, token: try flags.text("scanner-token-file").map { try TextFile.read($0).trimmed },
-            timeout: try flags.text("scanner-timeout").map { try GoDuration.parse($0) })
+            timeout: try flags.text("scanner-timeout").map { try GoDuration.parse($0) },
+            mode: flags.text("scanner-mode"), exemptStack: flags.text("scanner-exempt-stack"))
         return policy
     }
 

@@ -42,7 +42,7 @@ struct AdmittedBuild: Sendable {
         guard let runtime = api.runtime as? ContainerdRuntimeService else {
             throw SwarmError(.unimplemented, "cannot build: this node does not use containerd")
         }
-        requirements = try store?.imageRequirements(stack: options.stack)
+        requirements = try store?.imageRequirements(stack: options.stack, for: principal)
         (self.api, self.options, self.runtime, owner) = (api, options, runtime, principal.poolOwner)
         (networkID, warnings) = (network.networkID, query.warnings + network.warnings)
         self.ownership = principal.stacks == nil ? nil : ownership
@@ -59,7 +59,8 @@ struct AdmittedBuild: Sendable {
         report: @escaping @Sendable (BuildProgress) async throws -> Void
     ) async throws -> BuiltImage {
         for warning in warnings { try await report(.warning(warning)) }
-        let node = NodeBuild(build: self, logins: logins, session: session, send: report)
+        let gate = BuildImageGate(api, requirements, stack: options.stack, for: owner)
+        let node = NodeBuild(build: self, gate: gate, logins: logins, session: session, send: report)
         let image = try await builder.run(job, images: BuildImageStore(runtime), on: node)
         for tag in tags {
             api.publish(

@@ -12,6 +12,7 @@ import SwarmNode
 /// Gives one build its base images, its network and its client.
 struct NodeBuild: BuildNode {
     let build: AdmittedBuild
+    let gate: BuildImageGate
     let logins: RegistryLoginTable
     /// Nil if the request has all that the client can give.
     let session: SessionInputs?
@@ -58,9 +59,11 @@ struct NodeBuild: BuildNode {
                 throw SwarmError(error.code, "cannot pull the base image \(name)", cause: error.description)
             }
         }
-        let labels = stack.map { [StackLabel.namespace: $0] } ?? [:]
-        let request = ContainerRequest(id: "", name: "", image: name, spec: ContainerSpec(), labels: labels)
-        return try await api.admit(request).image
+        return try await gate.admit(base: name)
+    }
+
+    func admit(result image: String, digest: String) async throws {
+        for warning in try await gate.admit(result: image, digest: digest) { try await report(.warning(warning)) }
     }
 
     func rule(forImage reference: String) -> ImageRule? { build.ownership?.rule(for: [reference]) }

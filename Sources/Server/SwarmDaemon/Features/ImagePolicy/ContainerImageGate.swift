@@ -20,6 +20,8 @@ final class ContainerImageGate {
         var localDigests: [String]
         var stack: String?
         var registryAuth: String?
+        /// For the base of a build whose result is scanned.
+        var skipsScanners: Bool?
     }
 
     /// Holds a refusal as a value, because after an error the next manager would be called.
@@ -31,7 +33,7 @@ final class ContainerImageGate {
     let presence: ImagePolicyPresence
     private var pullLogin: @Sendable (String) async -> String? = { _ in nil }
     private let driver: NodeDriver
-    private let checker: ImageChecker
+    nonisolated let checker: ImageChecker
 
     init(_ driver: NodeDriver, _ checker: ImageChecker, _ presence: ImagePolicyPresence) {
         (self.driver, self.checker, self.presence) = (driver, checker, presence)
@@ -41,9 +43,12 @@ final class ContainerImageGate {
     func usePullLogins(_ login: @escaping @Sendable (String) async -> String?) { pullLogin = login }
 
     /// Returns the request with its image pinned to the digest that was verified, if a policy verifies images.
-    func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest {
+    func admit(_ request: ContainerRequest, images: any ImageStore, skipsScanners: Bool = false)
+        async throws(SwarmError) -> ContainerRequest
+    {
         guard await presence.hasPolicies() else { return request }
         var query = Query(image: request.image, localDigests: [], stack: request.labels[StackLabel.namespace])
+        query.skipsScanners = skipsScanners
         if let reference = ImageReference(request.image) {
             query.localDigests = try await images.image(request.image).repoDigests.compactMap { ImageReference($0) }
                 .filter { $0.repository == reference.repository }.compactMap(\.digest)
@@ -77,7 +82,8 @@ final class ContainerImageGate {
 
     /// The container runs the local image. So its digest is verified, and not what the tag names in the registry now.
     private nonisolated func verifiedImage(_ query: Query, in store: ObjectStore) async throws(SwarmError) -> String {
-        let requirements = try store.imageRequirements(stack: query.stack)
+        var requirements = try store.imageRequirements(stack: query.stack)
+        if query.skipsScanners == true { requirements = requirements.withoutScanners }
         guard !requirements.isEmpty else { return query.image }
         let reference = try requirements.checkReference(query.image)
         guard requirements.needsVerification else { return query.image }
@@ -89,7 +95,8 @@ final class ContainerImageGate {
             do {
                 return try await checker.verify(
                     image, against: requirements, registryAuth: query.registryAuth, stack: query.stack, service: nil,
-                    for: PoolOwner(stack: query.stack))
+                    for: PoolOwner(stack: query.stack)
+                ).image
             } catch { failure = error }
         }
         throw failure

@@ -17,7 +17,16 @@ final class ImageChecker: Sendable {
     func verify(
         _ image: String, against requirements: ImageRequirements, registryAuth: String?, stack: String?,
         service: String?, for owner: PoolOwner
-    ) async throws(SwarmError) -> String {
+    ) async throws(SwarmError) -> (image: String, warnings: [String]) {
+        try await run(on: image, registryAuth: registryAuth, stack: stack, service: service, for: owner) {
+            verifier throws(SwarmError) in try await verifier.verify(image, against: requirements)
+        }
+    }
+
+    func run<Value>(
+        on image: String, registryAuth: String?, stack: String?, service: String?, for owner: PoolOwner,
+        _ body: (ImageVerifier) async throws(SwarmError) -> Value
+    ) async throws(SwarmError) -> Value {
         let place: AsyncPool.Place
         do { place = try pool.take(for: owner) } catch {
             throw SwarmError(error.code, "cannot verify image \(image): \(error.message)")
@@ -26,7 +35,9 @@ final class ImageChecker: Sendable {
         let settings = try context.configuration.registries.settings(
             insecure: context.configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
             logger: context.logger)
-        return try await ImageVerifier(settings: settings, registryAuth: registryAuth)
-            .verify(image, against: requirements, stack: stack, service: service)
+        let scan = ImageScan(settings: settings, stack: stack, service: service) { [context] name throws(SwarmError) in
+            try await context.ports.runtime.ensureImage(name, registryAuth: registryAuth)
+        }
+        return try await body(ImageVerifier(settings: settings, registryAuth: registryAuth, scan: scan))
     }
 }

@@ -39,7 +39,7 @@ struct ImagePolicyRoutes: Sendable {
             try request.requireAllStacks(to: "review the image of a service outside its stacks")
         }
         try await services.review(
-            spec, registryAuth: request.head.headers.first(name: "x-registry-auth"), for: request.principal.poolOwner)
+            spec, registryAuth: request.head.headers.first(name: "x-registry-auth"), for: request.principal)
         return Response(.noContent)
     }
 
@@ -63,8 +63,12 @@ struct ImagePolicyRoutes: Sendable {
             throw ImagePolicy.invalid(
                 "the stack's name must have at most 62 of the characters [a-zA-Z0-9-_.], and end in a letter or digit")
         }
+        let store: ObjectStore = try await api.read()
+        if policy.scanner?.onlyWarns == true || policy.scanner?.exemptStack != nil {
+            try store.require(Feature("a scanner that only warns or exempts a stack", level: .safeguards))
+        }
         let change: ResourceRequest
-        if let old = try await api.read().resource(ofKind: ImagePolicy.kind, named: name) {
+        if let old = store.resource(ofKind: ImagePolicy.kind, named: name) {
             change = .update(id: old.id, version: old.version.index, try .init(name: old.spec.name, policy))
         } else {
             change = .create(try CustomResourceSpec(name: name, policy))

@@ -21,27 +21,52 @@ struct ServiceImageGate: Sendable {
         var old: Service?
         /// False for a rollback to the previous spec, which the leader takes from its store.
         var canBePinned = true
+
+        var stack: String? { spec.labels?[StackLabel.namespace] }
+        var name: String? { spec.name.isEmpty ? nil : spec.name }
     }
 
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
         var (request, principal) = (request, principal)
         principal.imageApproval = nil
-        for _ in 0..<Self.maximumVerifications {
-            do { return try await write(request, as: principal) } catch {
-                guard error.code == .failedPrecondition,
-                    let verified = try await verify(request, unless: principal.imageApproval, for: principal.poolOwner)
+        let before: ObjectStore = await driver.store
+        var (response, warnings, verifications): (ControlResponse?, [String], Int) = (nil, [], 0)
+        while response == nil {
+            do { response = try await write(request, as: principal) } catch {
+                guard error.code == .failedPrecondition, verifications < Self.maximumVerifications,
+                    let verified = try await verify(request, for: principal)
                 else { throw error }
-                (request, principal.imageApproval) = (verified.request, verified.approval)
+                (request, principal.imageApproval, warnings) = verified
+                verifications += 1
             }
         }
-        return try await write(request, as: principal)
+        warnings += await self.warnings(about: request, in: before, for: principal)
+        if case .created(let id, let others) = response { return .created(id, warnings: others + warnings) }
+        guard !warnings.isEmpty, case .updateService(let id, _, _, _) = request else { return response ?? .done }
+        return .created(id, warnings: warnings)
+    }
+
+    /// Asks the scanners that only warn. The change is made by then, so it does not wait for them.
+    private func warnings(about request: ControlRequest, in store: ObjectStore, for caller: Principal) async -> [String]
+    {
+        guard ImagePolicyPresence.hasPolicies(in: store), let change = Self.change(of: request, in: store),
+            let image = change.spec.taskTemplate.containerSpec?.image,
+            let requirements = try? store.imageRequirements(stack: change.stack, for: caller), requirements.hasScanner,
+            ImageRequirements.Extent(from: change.old?.spec, to: change.spec) == .everything
+        else { return [] }
+        do {
+            return try await checker.run(
+                on: image, registryAuth: change.registryAuth, stack: change.stack, service: change.name,
+                for: caller.poolOwner
+            ) { await $0.warnings(about: image, under: requirements) }
+        } catch { return [error.description] }
     }
 
     /// Throws what the creation of this service, or an update to this spec, would throw because of its image.
-    func review(_ spec: ServiceSpec, registryAuth: String?, for owner: PoolOwner) async throws(SwarmError) {
+    func review(_ spec: ServiceSpec, registryAuth: String?, for caller: Principal) async throws(SwarmError) {
         let store = try await driver.read()
         let stack = spec.labels?[StackLabel.namespace]
-        let requirements = try store.imageRequirements(stack: stack)
+        let requirements = try store.imageRequirements(stack: stack, for: caller)
         guard !requirements.isEmpty, let image = spec.taskTemplate.containerSpec?.image else { return }
         let old = store.services.named(spec.name).flatMap { $0.spec.labels?[StackLabel.namespace] == stack ? $0 : nil }
         switch ImageRequirements.Extent(from: old?.spec, to: spec) {
@@ -50,7 +75,7 @@ struct ServiceImageGate: Sendable {
         case .everything:
             _ = try await checker.verify(
                 image, against: requirements, registryAuth: registryAuth ?? old?.withBoundLogins.registryAuth,
-                stack: stack, service: spec.name, for: owner)
+                stack: stack, service: spec.name, for: caller.poolOwner)
         }
     }
 
@@ -62,27 +87,26 @@ struct ServiceImageGate: Sendable {
 
     /// Returns nil if the request needs no approval other than the one that it had.
     private func verify(
-        _ request: ControlRequest, unless approval: ImageApproval?, for owner: PoolOwner
-    ) async throws(SwarmError) -> (request: ControlRequest, approval: ImageApproval)? {
+        _ request: ControlRequest, for caller: Principal
+    ) async throws(SwarmError) -> (request: ControlRequest, approval: ImageApproval?, warnings: [String])? {
         let store = try await driver.read()
         guard var change = Self.change(of: request, in: store),
             let image = change.spec.taskTemplate.containerSpec?.image
         else { return nil }
-        let stack = change.spec.labels?[StackLabel.namespace]
-        let requirements = try store.imageRequirements(stack: stack)
+        let requirements = try store.imageRequirements(stack: change.stack, for: caller)
         guard ImageRequirements.Extent(from: change.old?.spec, to: change.spec) == .everything,
-            !requirements.isApproved(image, by: approval)
+            !requirements.isApproved(image, by: caller.imageApproval)
         else { return nil }
         guard change.canBePinned || ImageReference(image)?.digest != nil else {
             throw ImageRequirements.refusal(
                 of: image,
                 ["the previous spec has no digest to verify. Use `service update --image` instead of a rollback"])
         }
-        let pinned = try await checker.verify(
-            image, against: requirements, registryAuth: change.registryAuth, stack: stack,
-            service: change.spec.name.isEmpty ? nil : change.spec.name, for: owner)
+        let (pinned, warnings) = try await checker.verify(
+            image, against: requirements, registryAuth: change.registryAuth, stack: change.stack, service: change.name,
+            for: caller.poolOwner)
         change.spec.taskTemplate.containerSpec?.image = pinned
-        return (try await rewritten(request, with: change), requirements.approval(of: pinned))
+        return (try await rewritten(request, with: change), requirements.approval(of: pinned), warnings)
     }
 
     private static func change(of request: ControlRequest, in store: ObjectStore) -> Change? {

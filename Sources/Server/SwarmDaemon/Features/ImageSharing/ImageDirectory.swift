@@ -27,7 +27,8 @@ final class ImageDirectory {
     /// Decides by this manager's store, which may lag behind the leader's.
     func isEntitled(_ node: ObjectID, to key: ImageKey) -> Bool {
         if let orderedCopy, orderedCopy == (node, key) { return true }
-        return Self.hasTask(node, with: key, in: view.store)
+        // A manager fetches images for its scanner. It could give itself any task.
+        return view.store.nodes[node]?.spec.role == "manager" || Self.hasTask(node, with: key, in: view.store)
     }
 
     func authorize(_ node: ObjectID, for key: ImageKey) async throws(SwarmError) {
