@@ -4,8 +4,6 @@ package import SwarmModel
 
 /// Asks the scanners of image policies about the image of one service, container or build.
 package struct ImageScan: Sendable {
-    package typealias Fetch = @Sendable (_ image: String) async throws(SwarmError) -> Void
-
     private static let fetchTimeout: Duration = .seconds(300)
     /// For one scanner.
     static let maximumDuration: Duration = ImageScanner.maximumTimeout * 2 + fetchTimeout
@@ -21,10 +19,13 @@ package struct ImageScan: Sendable {
     private let settings: RegistrySettings
     private let stack: String?
     private let service: String?
-    private let fetch: Fetch
+    private let fetch: @Sendable (String) async throws(SwarmError) -> Void
 
     /// `fetch` brings an image to this node, with the caller's login, which no scanner gets.
-    package init(settings: RegistrySettings, stack: String?, service: String?, fetch: @escaping Fetch) {
+    package init(
+        settings: RegistrySettings, stack: String?, service: String?,
+        fetch: @escaping @Sendable (String) async throws(SwarmError) -> Void
+    ) {
         (self.settings, self.stack, self.service, self.fetch) = (settings, stack, service, fetch)
     }
 

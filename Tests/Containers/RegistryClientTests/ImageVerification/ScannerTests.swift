@@ -72,7 +72,8 @@ private func reply(_ json: String, status: HTTPResponseStatus = .ok) -> FakeRegi
         try await FakeRegistry.with(answer) { scanner in
             var policy = policy(scanner)
             policy.scanner?.mode = mode
-            #expect(try await verify(image, policy) == image + warning)
+            let result = try await verify(image, policy)
+            #expect(result == image + warning)
             #expect(scanner.requests.count == 1)
         }
     }

@@ -57,7 +57,7 @@ struct SignedRepository: Sendable {
 /// Verifies an image under one policy. Returns the pinned image and a line for each warning, or the refusal's message.
 func verify(
     _ image: String, _ policy: ImagePolicy, settings: RegistrySettings = .init(), registryAuth: String? = nil,
-    fetch: @escaping ImageScan.Fetch = { _ in }
+    fetch: @escaping @Sendable (String) async throws(SwarmError) -> Void = { _ in }
 ) async throws -> String {
     let name = StoredImagePolicy.resourceName(stack: nil)
     let resource = CustomResource(id: "id", spec: try CustomResourceSpec(name: name, policy))
