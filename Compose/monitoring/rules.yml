@@ -262,3 +262,33 @@ groups:
         for: 5m
         labels: {severity: warn}
         annotations: {summary: "A task of {{ $labels.service }} cannot be scraped. The page Targets of Prometheus says why."}
+
+  # For `swarmctl stack init scanner`. The label `service` of a series names the service that was scraped.
+  - name: scanner
+    rules:
+      - alert: VulnerabilityFound
+        expr: |
+          max by (stack, service, container, package, fixed_version) (label_replace(label_replace(
+            scanner_finding{service="scanner_server"}, "service", "$1", "in_service", "(.*)"
+          ), "stack", "$1", "in_stack", "(.*)"))
+        labels: {severity: warn}
+        annotations:
+          summary: >-
+            {{ $labels.service }}{{ $labels.container }} runs a vulnerable {{ $labels.package }}, which is fixed in
+            {{ $labels.fixed_version }}.
+          description: See `swarmctl service runs --logs last scanner_scan`.
+      - alert: ImageNotScanned
+        expr: max by (in_service, container) (scanner_unscanned{service="scanner_server"})
+        labels: {severity: warn}
+        annotations:
+          summary: "The image of {{ $labels.in_service }}{{ $labels.container }} could not be scanned."
+          description: See `swarmctl service runs --logs last scanner_scan`.
+      - alert: NodeNotScanned
+        expr: time() - max by (hostname) (scanner_scan_timestamp_seconds{service="scanner_server"}) > 2 * 86400
+        labels: {severity: warn}
+        annotations: {summary: "Node {{ $labels.hostname }} has had no scan for two days."}
+      - alert: ScannerDatabaseStale
+        expr: time() - max(scanner_database_timestamp_seconds{service="scanner_server"}) > 3 * 86400
+        for: 1h
+        labels: {severity: warn}
+        annotations: {summary: "The scanner's database is older than three days. See the log of scanner_server."}

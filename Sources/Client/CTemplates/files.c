@@ -83,6 +83,39 @@ END
 BEGIN("postgres-ha/watch.py")
 #embed "../../../Compose/postgres-ha/watch.py"
 END
+BEGIN("scanner/Dockerfile")
+#embed "../../../Compose/scanner/Dockerfile"
+END
+BEGIN("scanner/exceptions.txt")
+#embed "../../../Compose/scanner/exceptions.txt"
+END
+BEGIN("scanner/src/database.py")
+#embed "../../../Compose/scanner/src/database.py"
+END
+BEGIN("scanner/src/hook.py")
+#embed "../../../Compose/scanner/src/hook.py"
+END
+BEGIN("scanner/src/nightly.py")
+#embed "../../../Compose/scanner/src/nightly.py"
+END
+BEGIN("scanner/src/reports.py")
+#embed "../../../Compose/scanner/src/reports.py"
+END
+BEGIN("scanner/src/rules.py")
+#embed "../../../Compose/scanner/src/rules.py"
+END
+BEGIN("scanner/src/server.py")
+#embed "../../../Compose/scanner/src/server.py"
+END
+BEGIN("scanner/src/trivy.py")
+#embed "../../../Compose/scanner/src/trivy.py"
+END
+BEGIN("scanner/src/web.py")
+#embed "../../../Compose/scanner/src/web.py"
+END
+BEGIN("scanner/stack.yml")
+#embed "../../../Compose/scanner/stack.yml"
+END
 BEGIN("tunnel/Dockerfile")
 #embed "../../../Compose/tunnel/Dockerfile"
 END

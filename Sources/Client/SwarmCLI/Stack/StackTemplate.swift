@@ -66,6 +66,17 @@ struct StackTemplate {
                 "swarmctl stack deploy --wait -c stack.yml mesh",
                 "swarmctl service exec mesh_web wget -qO- http://api/",
             ]),
+        StackTemplate(
+            name: "scanner", folder: "scanner",
+            summary: "Trivy, which checks new and running images for vulnerabilities",
+            nextCommands: [
+                "(umask 077; head -c 24 /dev/urandom | base64 >token)",
+                "swarmctl stack deploy --build --wait -c stack.yml scanner",
+                "swarmctl policy image ls  # The next command replaces the swarm's policy, so add its flags.",
+                "swarmctl policy image set --scanner http://127.0.0.1:4955 --scanner-token-file token "
+                    + "--scanner-timeout 1m --scanner-exempt-stack scanner --scanner-mode warn",
+                "swarmctl service trigger --wait scanner_scan; swarmctl service runs --logs last scanner_scan",
+            ]),
     ]
 
     /// Its texts among those of all templates, by their path in its folder.
