@@ -1,5 +1,5 @@
 import HostSystem
-package import SwarmCore
+import SwarmCore
 package import SwarmModel
 
 /// Asks the scanners of image policies about the image of one service, container or build.
@@ -19,12 +19,12 @@ package struct ImageScan: Sendable {
     private let settings: RegistrySettings
     private let stack: String?
     private let service: String?
-    private let fetch: @Sendable (String) async throws(SwarmError) -> Void
+    private let fetch: @Sendable (String) async throws -> Void
 
     /// `fetch` brings an image to this node, with the caller's login, which no scanner gets.
     package init(
         settings: RegistrySettings, stack: String?, service: String?,
-        fetch: @escaping @Sendable (String) async throws(SwarmError) -> Void
+        fetch: @escaping @Sendable (String) async throws -> Void
     ) {
         (self.settings, self.stack, self.service, self.fetch) = (settings, stack, service, fetch)
     }
@@ -68,7 +68,9 @@ package struct ImageScan: Sendable {
         guard !first.allowed, first.needsImage == true else { return first }
         do {
             try await Deadline.run(within: Self.fetchTimeout, "the registry") { () async throws(SwarmError) in
-                try await fetch("\(query.repository)@\(query.digest)")
+                do { try await fetch("\(query.repository)@\(query.digest)") } catch {
+                    throw error as? SwarmError ?? SwarmError(.unknown, "\(error)")
+                }
             }
         } catch {
             throw SwarmError(

@@ -1,3 +1,4 @@
+import RegistryClient
 import Store
 import SwarmCore
 import SwarmModel
