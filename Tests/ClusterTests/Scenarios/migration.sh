@@ -111,6 +111,8 @@ laptop swarmctl context use copy2 >/dev/null 2>&1
 contexts() { laptop "$1" context ls | grep -v ^default | tr -s ' '; }
 is "the contexts" "$(contexts docker)" "$(contexts swarmctl)"
 is "a context" "$(laptop docker context inspect old)" "$(laptop swarmctl context inspect old)"
+# shellcheck source=/dev/null
+source "$(dirname "$0")/lib/context-status.sh"
 # On a swarmd host, Docker's current context does not redirect swarmctl.
 remote_docker() { DOCKER_CONFIG=$work/home/.docker command docker "$@" >/dev/null 2>&1; }
 remote_docker context create elsewhere --docker host=unix:///run/docker.sock

@@ -79,7 +79,8 @@ package struct SwarmSummary: Sendable {
                 problems.append("the swarm has no leader: `node ls` there says why")
             } else if path != "/swarmd/whoami" || error.code != .notFound {
                 // A release without that route has no stack limits.
-                gaps.append((path == "/version" ? "" : "GET \(path): ") + error.description)
+                let cause: String = error.cause.map { " (\($0))" } ?? ""
+                gaps.append((path == "/version" ? "" : "GET \(path): ") + error.message + cause)
             }
             return nil
         }

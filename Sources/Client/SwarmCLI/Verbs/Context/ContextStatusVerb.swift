@@ -5,7 +5,7 @@ import SwarmCore
 
 /// `swarmctl context status`.
 struct ContextStatusVerb: Sendable {
-    /// A manager waits ten seconds for a leader before it says that there is none.
+    /// A manager waits up to ten seconds for a leader before it says that there is none.
     private static let defaultLimit: String = "20s"
     private static let unreadableName: String = "(unreadable)"
 
