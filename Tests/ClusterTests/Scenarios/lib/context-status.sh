@@ -39,6 +39,7 @@ fails 1 "the manager is locked" several swarmctl context status second
 cluster kill 2
 
 # A server that accepts connections and never answers, over HTTP, ssh and a proxy of ssh that ignores its input's end.
+# shellcheck disable=SC2016
 listen='use IO::Socket::INET; $s = IO::Socket::INET->new(LocalPort => 2299, Listen => 200) or die; push @c, $s->accept while 1'
 serve_in_background run 1 perl -e "$listen"
 eventually 10 "the silent server" cluster client bash -c ': </dev/tcp/198.18.0.11/2299'
