@@ -1,4 +1,5 @@
-# Alertmanager's configuration for quarantine.yml: alerts with the label response="quarantine" also go to the job.
+# Alertmanager's configuration for quarantine.yml, egress.yml and rollback.yml. An alert whose label `response` is one
+# of those three words also goes to that job. Deploy each job whose word your alerts use.
 # The managers need a TLS address. Give Alertmanager their CA and a token as secrets:
 #
 #   swarmctl secret create swarm_ca ca.pem
@@ -6,14 +7,17 @@
 route:
   receiver: team
   routes:
-    - matchers: ['response="quarantine"']
-      receiver: quarantine
+    - matchers: ['response=~"quarantine|egress|rollback"']
       # One group for each alert, so that none waits for another's group_interval.
       group_by: ["..."]
       group_wait: 0s
       group_interval: 30s
       repeat_interval: 1h
       continue: true
+      routes:
+        - {matchers: ['response="quarantine"'], receiver: quarantine}
+        - {matchers: ['response="egress"'], receiver: egress}
+        - {matchers: ['response="rollback"'], receiver: rollback}
     - receiver: team
 
 receivers:
@@ -28,3 +32,11 @@ receivers:
           tls_config: {ca_file: /run/secrets/swarm_ca}
       - url: https://manager2:2376/swarmd/services/responses_quarantine/alert
         http_config: *swarm
+  - name: egress
+    webhook_configs:
+      - {url: "https://manager1:2376/swarmd/services/responses_egress/alert", http_config: *swarm}
+      - {url: "https://manager2:2376/swarmd/services/responses_egress/alert", http_config: *swarm}
+  - name: rollback
+    webhook_configs:
+      - {url: "https://manager1:2376/swarmd/services/responses_rollback/alert", http_config: *swarm}
+      - {url: "https://manager2:2376/swarmd/services/responses_rollback/alert", http_config: *swarm}

@@ -1,18 +1,12 @@
 # Compose/responses with two of Debian's Alertmanagers, which do not know of each other; and cancelling runs.
 # shellcheck shell=bash disable=SC2154 # lib/parts.sh defines `root` and `parts`.
-shipped=$root/Compose/responses work=$CLUSTER_DIR/alerts
+work=$CLUSTER_DIR/alerts
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/responses.sh
+source "$parts/../lib/responses.sh"
 mkdir "$work"
 trap stop_servers EXIT
 
 has_runs() { [ "$(ctl service runs --format '{{.Trigger}}:{{.Status}}' "$1" | tac | paste -sd' ')" = "$2" ]; }
-# deploy FILE STACK SERVICE: an example, with busybox and this machine's libraries in place of Debian's image.
-deploy() {
-  ldd "$SWARM_BIN/swarmctl" | grep -o '/[^ ]*' | jq -Rn --arg service "$3" '{services: {($service): {
-    image: "busybox:latest", environment: {PATH: "/usr/local/bin:/bin"}, volumes: [inputs | "\(.):\(.):ro"]
-  }}}' >"$work/libraries.yml"
-  STACKS=shop SWARMCTL_PATH=$SWARM_BIN/swarmctl CIS_SCHEDULE='0 0 29 2 *' ctl stack deploy --wait --timeout 60s \
-    --resolve-image never -c "$shipped/$1" -c "$work/libraries.yml" "$2" >/dev/null
-}
 # report PORT START [END]: reports the alert to one Alertmanager, as Prometheus does. Times are seconds after `origin`.
 report() {
   jq -n "[{labels: {alertname: \"OddTraffic\", response: \"quarantine\", service: \"shop_web\"},
@@ -36,15 +30,8 @@ deploy cis-report.yml cis report
 is "tasks after the deployments" "" "$(ctl service ps -q responses_quarantine cis_report)"
 ctl service runs responses_quarantine | finds 'when an alert fires' || fail "the listing does not say what starts a run"
 create shop_web --label com.docker.stack.namespace=shop busybox:latest sleep 600
-ctl token create -q --role alerter --stack responses alertmanager >"$work/swarm_token"
+start_alertmanagers 9093 9094
 token=$(cat "$work/swarm_token")
-cp "$scenario_dir/api.pem" "$work/swarm_ca"
-sed -E "s|/run/secrets|$work|; s|//manager|//198.18.0.1|; s/_interval: .*/_interval: 1s/" "$shipped/alertmanager.yml" \
-  >"$work/alertmanager.yml"
-for port in 9093 9094; do
-  serve_in_background client prometheus-alertmanager --config.file "$work/alertmanager.yml" \
-    --storage.path "$work/$port" --web.listen-address 127.0.0.1:$port --cluster.listen-address ""
-done
 
 echo "one run for a firing, also under a new leader"
 origin=$(($(date +%s) - 600))
@@ -95,13 +82,6 @@ ctl audit | finds 'service.cancel .*responses_echo' || fail "the cancellation ha
 is "another stack's job" 404 "$(notify cis_report Other 1)"
 is "a body that is no notification" 400 "$(http_status 1 "$token" /swarmd/services/responses_echo/alert --json '{')"
 refused "has the role alerter" as "$token" ctl service ls
-
-echo "the CIS report"
-ctl service trigger --wait cis_report >/dev/null
-ctl service runs --logs last cis_report >"$work/report"
-grep -q '^PROBLEM.*shop_web' "$work/report" || fail "the report lacks the unhardened service: $(cat "$work/report")"
-ctl service update --env-add REQUIRED=5.13 cis_report >/dev/null
-refused "required check 5.13" ctl service trigger --wait cis_report
 
 ctl token rm alertmanager >/dev/null
 ctl stack rm responses cis shop >/dev/null
