@@ -55,13 +55,14 @@ services:
       <<: [*rules, *java]
     configs: [exceptions]
     secrets: [token]
-    ports: [{target: 8080, published: "${SCANNER_PORT:-4955}", mode: host}]
+    ports: ["${SCANNER_PORT:-4955}:8080"]
     volumes: ["hook:/data", "/var/run/docker.sock:/var/run/docker.sock:ro"]
     deploy:
       mode: global
       labels:
         # The lowest role that may read an image's files
         com.swarmd.api.role: operator
+        com.swarmd.lb.policy: prefer-local
         com.swarmd.publish.address: 127.0.0.1
       placement: {constraints: ["node.role == manager"]}
       resources:
@@ -78,7 +79,6 @@ services:
     volumes: ["scan:/data", "/var/run/docker.sock:/var/run/docker.sock:ro"]
     deploy:
       mode: global-job
-      restart_policy: {condition: none}
       resources:
         limits: {cpus: "1", memory: "${SCAN_MEMORY:-1G}"}
       labels:

@@ -72,7 +72,8 @@ class Scans:
             database: datetime = self.database or trivy.database_time()
             scan: trivy.Scan = self.get(image, digest, database)
         except NotFound:
-            return {"Allowed": False, "NeedsImage": True, "Reason": "the manager does not have the image"}
+            reason: str = "the hook that answered lacks the image. Check that scanner_hook runs on this manager"
+            return {"Allowed": False, "NeedsImage": True, "Reason": reason}
         except Failure as error:
             return {"Allowed": False, "Reason": f"it is not scanned yet: {error}"}
         found: list[Finding] = [each for each in scan.findings if self.rules.counts(each, stack)]

@@ -1,4 +1,7 @@
-"""Scans the images of this node's running containers, and prints the server's report on them."""
+"""Scans the images of this node's running containers, and prints the server's report on them.
+
+Findings do not fail the job, because a failure on one node stops the scans on all others.
+"""
 
 import time
 from collections.abc import Callable
@@ -54,6 +57,4 @@ def scan_containers() -> dict[str, Any]:
 if __name__ == "__main__":
     retrying(trivy.database_time)
     report: dict[str, Any] = {"id": environ["NODE_ID"], "node": environ["NODE"], "images": scan_containers()}
-    answer: Any = retrying(lambda: ask_server(8080, "/reports", report))
-    print("\n".join(answer["lines"]))
-    raise SystemExit(0 if answer["passed"] else 1)
+    print("\n".join(retrying(lambda: ask_server(8080, "/reports", report))))

@@ -34,7 +34,7 @@ class Reports:
         self.services: dict[str, Any] | None = None
         FOLDER.mkdir(exist_ok=True)
 
-    def add(self, report: dict[str, Any], database: datetime) -> dict[str, Any]:
+    def add(self, report: dict[str, Any], database: datetime) -> list[str]:
         """Returns the lines for the job's log."""
         with self.lock:
             self.read_services()
@@ -53,7 +53,7 @@ class Reports:
             f"{report['node']}: images {len(report['images'])}, not scanned {failures}, findings to fix {count} "
             f"({SEVERITIES[self.rules.lowest]} or worse), database of {database.date()}"
         )
-        return {"lines": lines, "passed": not (count or failures or staleness(database))}
+        return lines
 
     def metrics(self, database: datetime | None) -> str:
         lines: list[str] = [series("database_timestamp_seconds", database.timestamp() if database else 0)]

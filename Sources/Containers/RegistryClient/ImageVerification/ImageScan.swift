@@ -29,7 +29,7 @@ package struct ImageScan: Sendable {
         (self.settings, self.stack, self.service, self.fetch) = (settings, stack, service, fetch)
     }
 
-    /// Stops at the first refusal. `image` is a canonical reference with the digest, or the ID of a build without a name.
+    /// Stops at the first refusal. `image` is a canonical reference with the digest, or the ID of an unnamed build.
     package func run(on image: String, digest: String, under policies: [StoredImagePolicy]) async -> Outcome {
         let reference: ImageReference? = ImageReference(image).flatMap { $0.digest == nil ? nil : $0 }
         let query: ScannerClient.Query = ScannerClient.Query(

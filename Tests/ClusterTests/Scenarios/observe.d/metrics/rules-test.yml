@@ -384,3 +384,41 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, service: web, reason: wrong-port}
             exp_annotations: {summary: "Clients cannot reach service web: wrong-port."}
+  - name: the scanner's findings name the vulnerable service, and no other service can raise them
+    interval: 1m
+    input_series:
+      - series: >-
+          scanner_finding{stack="scanner", service="scanner_server", in_stack="shop", in_service="shop_web", id="CVE-1",
+          package="openssl", fixed_version="3.0.2"}
+        values: 1x80
+      - {series: 'scanner_finding{service="blog_web", in_service="shop_db", package="a", fixed_version="1"}', values: 1x80}
+      - {series: 'scanner_unscanned{service="scanner_server", container="old"}', values: 1x80}
+      - {series: 'scanner_scan_timestamp_seconds{service="scanner_server", hostname="missed"}', values: -180000x80}
+      - {series: 'scanner_scan_timestamp_seconds{service="scanner_server", hostname="fine"}', values: -90000x80}
+      - {series: 'scanner_database_timestamp_seconds{service="scanner_server"}', values: -259000x80}
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: VulnerabilityFound
+        exp_alerts:
+          - exp_labels: {severity: warn, stack: shop, service: shop_web, package: openssl, fixed_version: 3.0.2}
+            exp_annotations:
+              summary: shop_web runs a vulnerable openssl, which is fixed in 3.0.2.
+              description: See `swarmctl service runs --logs last scanner_scan`.
+      - eval_time: 1h
+        alertname: ImageNotScanned
+        exp_alerts:
+          - exp_labels: {severity: warn, container: old}
+            exp_annotations:
+              summary: The image of old could not be scanned.
+              description: See `swarmctl service runs --logs last scanner_scan`.
+      - eval_time: 1h
+        alertname: NodeNotScanned
+        exp_alerts:
+          - exp_labels: {severity: warn, hostname: missed}
+            exp_annotations: {summary: Node missed has had no scan for two days.}
+      - {eval_time: 1h, alertname: ScannerDatabaseStale}
+      - eval_time: 70m
+        alertname: ScannerDatabaseStale
+        exp_alerts:
+          - exp_labels: {severity: warn}
+            exp_annotations: {summary: "The scanner's database is older than three days. See the log of scanner_server."}
