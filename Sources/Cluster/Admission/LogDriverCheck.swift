@@ -10,6 +10,18 @@ package enum LogDriverCheck {
         try LogOptionCheck.checkDefault(driver: driver.name ?? "", options: driver.options ?? [:])
     }
 
+    /// The port on the nodes' loopback to which the default driver sends. Whoever publishes it gets all stacks' lines.
+    static func collectorPort(of spec: ClusterSpec?) -> UInt32? {
+        guard let config = spec?.taskDefaults?.logDriver, let driver = LogDriver(name: config.name ?? "") else {
+            return nil
+        }
+        switch (try? Collector(driver: driver, options: config.options ?? [:]))?.addresses.first {
+        case .tcp(let host, let port), .udp(let host, let port):
+            return host.hasPrefix("127.") || host == "localhost" || host == "::1" ? UInt32(clamping: port) : nil
+        default: return nil
+        }
+    }
+
     /// A node of an earlier release would fail every task that has this driver.
     package static func features(of driver: Driver?, replacing old: Driver?) -> [Feature] {
         guard TaskOrigin.isSent(with: driver?.options), !TaskOrigin.isSent(with: old?.options) else { return [] }

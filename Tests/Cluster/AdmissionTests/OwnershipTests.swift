@@ -66,6 +66,17 @@ import Testing
         #expect(swarm.refusals(as: TestSwarm.admin, Self.publish(8009, mode)) == [])
     }
 
+    @Test mutating func `the port to which the default log driver sends needs a grant`() throws {
+        var cluster: Cluster = Cluster(id: "c1")
+        let driver: Driver = Driver(name: "syslog", options: ["syslog-address": "tcp://127.0.0.1:5514"])
+        cluster.spec.taskDefaults = TaskDefaults(logDriver: driver)
+        swarm.add(.cluster(cluster))
+        #expect(swarm.refusals(Self.publish(5514, "ingress")) == [.ownership])
+        #expect(swarm.refusals(Self.publish(5515, "ingress")) == [])
+        try swarm.set(StackPolicy(shared: ["port:5514"]))
+        #expect(swarm.refusals(Self.publish(5514, "ingress")) == [])
+    }
+
     @Test mutating func `the leader refuses another stack's image name unless it is shared`() throws {
         swarm.addNetwork("bank_net", stack: "bank")
         for image in [

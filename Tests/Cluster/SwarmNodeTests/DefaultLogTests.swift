@@ -56,6 +56,6 @@ import Testing
         _ = try node.createService(spec)
         let request: ContainerRequest = try #require(node.requests.values.first)
         #expect(request.stack == "shop" && request.serviceName == "shop_web")
-        #expect(request.nodeName == node.store.nodes.sorted.first?.description.hostname)
+        #expect(request.nodeName == "node-1")
     }
 }

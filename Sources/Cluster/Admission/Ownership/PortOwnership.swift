@@ -19,8 +19,11 @@ enum PortOwnership {
                 holders[port, default: []].append(stackName(in: service.spec.labels))
             }
         }
+        let collectorPort: UInt32? = LogDriverCheck.collectorPort(of: store.cluster?.spec)
         return wanted.compactMap { port in
-            var violation = rule.violation(.port, String(port.number), heldBy: rule.holder(among: holders[port] ?? []))
+            var holder: OwnershipRule.Holder = rule.holder(among: holders[port] ?? [])
+            if holder == .nobody, port.number == collectorPort { holder = .other }
+            var violation = rule.violation(.port, String(port.number), heldBy: holder)
             violation?.remedy = "it is taken or reserved, so publish another port"
             return violation
         }
