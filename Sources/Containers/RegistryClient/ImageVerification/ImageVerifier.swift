@@ -3,21 +3,30 @@ import LibCrypto
 package import SwarmCore
 package import SwarmModel
 
-/// The checks of an image policy that need a registry or a scanner. Every failure is a refusal, unless a scanner only
-/// warns.
+/// The checks of an image policy that need a registry or a scanner. A failure refuses, unless the scanner only warns.
 package struct ImageVerifier: Sendable {
+    /// Brings an image to this node, with the caller's login, which no scanner gets.
+    package typealias Fetch = @Sendable (_ image: String) async throws -> Void
+    /// `isLocal` says whether the scanner that has refused reads this manager's images.
+    package typealias Scan = (warnings: [String], violation: String?, isLocal: Bool)
+
     /// The longest wait for the registry in one step: resolving the tag, or finding one policy's signature.
     private static let registryTimeout: Duration = .seconds(30)
+    package static let fetchTimeout: Duration = .seconds(300)
     /// The longest time that one verification can take, with both a swarm's and a stack's policy.
-    package static let maximumDuration: Duration = registryTimeout * 3 + ImageScan.maximumDuration * 2
+    package static let maximumDuration: Duration = registryTimeout * 3 + ImageScanner.maximumTimeout * 4 + fetchTimeout
 
     private let settings: RegistrySettings
     private let credentials: RegistryCredentials?
-    package let scan: ImageScan
+    private let user: (stack: String?, service: String?)
+    private let fetch: Fetch
 
-    /// `registryAuth` is an `X-Registry-Auth` header.
-    package init(settings: RegistrySettings, registryAuth: String?, scan: ImageScan) throws(SwarmError) {
-        (self.settings, credentials, self.scan) = (settings, try RegistryCredentials(header: registryAuth), scan)
+    /// `registryAuth` is an `X-Registry-Auth` header. `stack` and `service` are passed to scanners.
+    package init(
+        settings: RegistrySettings, registryAuth: String?, stack: String?, service: String?, fetch: @escaping Fetch
+    ) throws(SwarmError) {
+        (self.settings, credentials) = (settings, try RegistryCredentials(header: registryAuth))
+        (user, self.fetch) = ((stack, service), fetch)
     }
 
     /// Returns the image with the digest that was verified, and the warnings of the scanners that have allowed it.
@@ -40,7 +49,7 @@ package struct ImageVerifier: Sendable {
         }
         // After the signatures, so that a scanner is not sent to fetch an image of unknown origin.
         let enforcing: [StoredImagePolicy] = requirements.policies.filter { $0.policy.scanner?.onlyWarns == false }
-        let outcome: ImageScan.Outcome = await scan.run(on: reference.canonical, digest: digest, under: enforcing)
+        let outcome: Scan = await scan(reference.canonical, digest: digest, under: enforcing)
         if let violation = outcome.violation { throw ImageRequirements.refusal(of: pinned, [violation]) }
         return (pinned, outcome.warnings)
     }
@@ -52,8 +61,37 @@ package struct ImageVerifier: Sendable {
         do throws(SwarmError) {
             let digest: String = try await digest(of: reference)
             (reference.tag, reference.digest) = (reference.effectiveTag, digest)
-            return await scan.run(on: reference.canonical, digest: digest, under: warning).warnings
+            return await scan(reference.canonical, digest: digest, under: warning).warnings
         } catch { return ["image \(image) was not scanned: \(error.message)"] }
+    }
+
+    /// Stops at the first refusal. `image` is a canonical reference with the digest, or the ID of an unnamed build.
+    package func scan(_ image: String, digest: String, under policies: [StoredImagePolicy]) async -> Scan {
+        let reference: ImageReference? = ImageReference(image).flatMap { $0.digest == nil ? nil : $0 }
+        let query: ScannerClient.Query = ScannerClient.Query(
+            image: image, repository: reference?.repository ?? "", tag: reference?.tag, digest: digest,
+            stack: user.stack, service: user.service)
+        let name: String = reference.map { $0.familiarName + ($0.tag.map { ":" + $0 } ?? "") } ?? image
+        var warnings: [String] = []
+        for stored in policies {
+            guard let scanner = stored.policy.scanner else { continue }
+            var (problem, isLocal): (String, Bool) = ("", false)
+            do {
+                let verdict = try await ScannerClient(scanner: scanner, settings: settings)
+                    .verdict(on: query, fetch: fetch)
+                if let text = verdict.warning { warnings.append("the scanner warns of image \(name): \(text)") }
+                if verdict.allowed { continue }
+                let verb: String = scanner.onlyWarns ? "would reject" : "rejected"
+                problem = "the scanner of \(stored.title) \(verb) it: \(verdict.reason ?? "no reason given")"
+                isLocal = verdict.isLocal
+            } catch {
+                let verb: String = scanner.onlyWarns ? "wants" : "requires"
+                problem = "\(stored.title) \(verb) a scanner's verdict, but the request failed: \(error)"
+            }
+            guard scanner.onlyWarns else { return (warnings, problem, isLocal) }
+            warnings.append("image \(name) is admitted with a warning: \(problem)")
+        }
+        return (warnings, nil, false)
     }
 
     private func digest(of reference: ImageReference) async throws(SwarmError) -> String {

@@ -28,39 +28,20 @@ struct ScannerClient: Sendable {
         }
     }
 
-    struct Verdict: Decodable {
+    /// Its texts are safe to print.
+    struct Verdict {
         var allowed: Bool
         var reason: String?
         var warning: String?
         /// The scanner reads the images of this manager, so it can judge one that is in no registry.
-        var isLocal: Bool?
-        /// The scanner wants the image on this manager, and the question again.
-        var needsImage: Bool?
-
-        enum CodingKeys: String, CodingKey {
-            case allowed = "Allowed"
-            case reason = "Reason"
-            case warning = "Warning"
-            case isLocal = "Local"
-            case needsImage = "NeedsImage"
-        }
-
-        /// A scanner may already send one of the last three names with another type.
-        init(from decoder: any Decoder) throws {
-            let fields: KeyedDecodingContainer<CodingKeys> = try decoder.container(keyedBy: CodingKeys.self)
-            allowed = try fields.decode(Bool.self, forKey: .allowed)
-            reason = try fields.decodeIfPresent(String.self, forKey: .reason)
-            warning = try? fields.decode(String.self, forKey: .warning)
-            isLocal = try? fields.decode(Bool.self, forKey: .isLocal)
-            needsImage = try? fields.decode(Bool.self, forKey: .needsImage)
-        }
+        var isLocal: Bool
     }
 
     let scanner: ImageScanner
     let settings: RegistrySettings
 
-    /// The verdict's texts are safe to print, and nil if they are empty.
-    func verdict(on query: Query) async throws(SwarmError) -> Verdict {
+    /// If the scanner needs the image on this manager, `fetch` gets it, and the scanner is asked once more.
+    func verdict(on query: Query, fetch: ImageVerifier.Fetch?) async throws -> Verdict {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         guard let json = try? encoder.encode(query) else { throw SwarmError(.internal, "failed to encode the request") }
@@ -68,11 +49,16 @@ struct ScannerClient: Sendable {
             () async throws(SwarmError) in
             try await post(Array(json))
         }
-        guard var verdict = try? JSONDecoder().decode(Verdict.self, from: Data(body)) else {
+        guard let answer = try? JSONValue(parsing: body), case .bool(let allowed) = answer["Allowed"] else {
             throw SwarmError(.unknown, "the scanner's response is not a JSON object with the Boolean \"Allowed\"")
         }
-        (verdict.reason, verdict.warning) = (verdict.reason.flatMap(printable), verdict.warning.flatMap(printable))
-        return verdict
+        if !allowed, answer["NeedsImage"]?.isTrue == true, let fetch {
+            try await fetch("\(query.repository)@\(query.digest)")
+            return try await verdict(on: query, fetch: nil)
+        }
+        return Verdict(
+            allowed: allowed, reason: printable(answer["Reason"]?.text ?? ""),
+            warning: printable(answer["Warning"]?.text ?? ""), isLocal: answer["Local"]?.isTrue == true)
     }
 
     /// Returns the body of a response with status 200. Errors contain neither the token nor the URL's query.

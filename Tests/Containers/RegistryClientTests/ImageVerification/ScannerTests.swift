@@ -85,10 +85,10 @@ private func reply(_ json: String, status: HTTPResponseStatus = .ok) -> FakeRegi
             let message = try await verify(image, policy(scanner)) { name in fetched.withLock { $0.append(name) } }
             #expect(message.hasSuffix("rejected it: absent") && scanner.requests.count == 2)
             #expect(fetched.withLock { $0 } == ["docker.io/library/app@\(digest)"])
-            let failure = try await verify(image, policy(scanner)) { _ throws(SwarmError) in
+            let failure = try await verify(image, policy(scanner)) { _ in
                 throw SwarmError(.unauthenticated, "log in")
             }
-            #expect(failure.hasSuffix("cannot fetch the image for it: log in"))
+            #expect(failure.hasSuffix("the request failed: log in"))
         }
     }
 

@@ -57,13 +57,13 @@ struct SignedRepository: Sendable {
 /// Verifies an image under one policy. Returns the pinned image and a line for each warning, or the refusal's message.
 func verify(
     _ image: String, _ policy: ImagePolicy, settings: RegistrySettings = .init(), registryAuth: String? = nil,
-    fetch: @escaping @Sendable (String) async throws(SwarmError) -> Void = { _ in }
+    fetch: @escaping ImageVerifier.Fetch = { _ in }
 ) async throws -> String {
     let name = StoredImagePolicy.resourceName(stack: nil)
     let resource = CustomResource(id: "id", spec: try CustomResourceSpec(name: name, policy))
     let requirements = try ImageRequirements(stack: nil) { [name: resource][$0] }
-    let scan = ImageScan(settings: settings, stack: "shop", service: "shop_web", fetch: fetch)
-    let verifier = try ImageVerifier(settings: settings, registryAuth: registryAuth, scan: scan)
+    let verifier = try ImageVerifier(
+        settings: settings, registryAuth: registryAuth, stack: "shop", service: "shop_web", fetch: fetch)
     do {
         let (pinned, warnings) = try await verifier.verify(image, against: requirements)
         return await ([pinned] + warnings + verifier.warnings(about: pinned, under: requirements))

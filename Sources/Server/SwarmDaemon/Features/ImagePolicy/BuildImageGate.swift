@@ -32,9 +32,9 @@ final class BuildImageGate {
     /// Returns warnings. `image` is the result's reference with its digest, or its ID.
     func admit(result image: String, digest: String) async throws(SwarmError) -> [String] {
         guard let requirements, requirements.hasScanner, let gate else { return [] }
-        let outcome: ImageScan.Outcome = try await gate.checker.run(
+        let outcome: ImageVerifier.Scan = try await gate.checker.run(
             on: image, registryAuth: nil, stack: stack, service: nil, for: owner
-        ) { @Sendable in await $0.scan.run(on: image, digest: digest, under: requirements.policies) }
+        ) { @Sendable in await $0.scan(image, digest: digest, under: requirements.policies) }
         guard let violation = outcome.violation else { return outcome.warnings }
         guard !outcome.isLocal else { throw ImageRequirements.refusal(of: image, [violation]) }
         // A scanner that reads registries cannot find the result before it is pushed. It gets it with the deployment.

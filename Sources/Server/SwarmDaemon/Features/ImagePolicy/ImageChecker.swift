@@ -35,9 +35,12 @@ final class ImageChecker: Sendable {
         let settings = try context.configuration.registries.settings(
             insecure: context.configuration.insecureRegistries, environment: ProcessInfo.processInfo.environment,
             logger: context.logger)
-        let scan = ImageScan(settings: settings, stack: stack, service: service) { [context] name throws(SwarmError) in
-            try await context.ports.runtime.ensureImage(name, registryAuth: registryAuth)
+        let fetch: ImageVerifier.Fetch = { [context] name in
+            try await Deadline.run(within: ImageVerifier.fetchTimeout, "the registry") { () async throws(SwarmError) in
+                try await context.ports.runtime.ensureImage(name, registryAuth: registryAuth)
+            }
         }
-        return try await body(ImageVerifier(settings: settings, registryAuth: registryAuth, scan: scan))
+        return try await body(
+            ImageVerifier(settings: settings, registryAuth: registryAuth, stack: stack, service: service, fetch: fetch))
     }
 }
