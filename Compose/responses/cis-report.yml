@@ -43,13 +43,14 @@ services:
           [ -n "$$run" ] || { gap "NOT READ: $$SCANNER has no finished run."; return; }
           [ "$$(date -u -d "@$$(($$(date +%s) - SCAN_HOURS * 3600))" +%FT%T)~" \< "$$ended" ] ||
             gap "OUTDATED: the last scan is older than $$SCAN_HOURS hours."
-          [ "$$status" = succeeded ] || status="failed, so it has findings or could not scan everything ($$reason)"
-          show "Run $$run of $$SCANNER ended at $$ended and $$status:" scan_log
+          [ "$$status" = succeeded ] || gap "INCOMPLETE: the scan failed: $$reason"
+          show "Run $$run of $$SCANNER ended at $$ended. Each node's last line counts its findings:" scan_log
         }
         scan_log() {
           log=$$(swarmctl service runs --logs "$$run" -- "$$SCANNER" 2>&1)
           result=$$?
           printf '%s\n' "$${log:-The log of the run is empty.}"
+          case $$log in *": not scanned: "* | *"lacks newer vulnerabilities"*) return 1 ;; esac
           [ "$$result" = 0 ] && [ -n "$$log" ]
         }
         volumes() {
