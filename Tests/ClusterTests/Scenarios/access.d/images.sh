@@ -21,7 +21,7 @@ import http.server, json
 class Scanner(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         query = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        allowed = self.headers["Authorization"] == "Bearer scanner-s3cret" and query["Tag"] != "bundle"
+        allowed = self.headers["Authorization"] == "Bearer scanner-s3cret" and query.get("Tag", "bundle") != "bundle"
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps({"Allowed": allowed, "Reason": "CVE-0 in stack " + query["Stack"]}).encode())
@@ -131,9 +131,18 @@ fi
 
 echo "-- a scanner"
 ctl policy image set --stack img --scanner http://198.18.0.200:8099/check --scanner-token-file - \
-  <<<scanner-s3cret >/dev/null
+  <<<scanner-s3cret 2>&1 | finds 'replaces one that had .*--key' || fail "the loss of the key causes no warning"
 refused "rejected it: CVE-0 in stack img" service update --image "$app:bundle" img_web
 service update --image "$app:unsigned" img_web
+# This scanner refuses what it cannot find in a registry, so it still judges a build's base.
+mkdir "$work/context"
+build_from() {
+  printf 'FROM %s\nENV A=1\n' "$app:$1" >"$work/context/Dockerfile"
+  ctl build --stack img -t img_built "$work/context"
+}
+build_from unsigned 2>&1 | finds 'only the base of image .* is approved so far' || fail "the build on a good base"
+refused "nor is its base approved" build_from bundle
+ctl image rm img_built >/dev/null
 if { ctl policy image ls --format json; ctl audit; cluster logs 1; cluster logs 2; } | finds scanner-s3cret; then
   fail "the scanner's token is shown"
 fi
