@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import LogDrivers
 import Logging
 import Ports
@@ -20,7 +21,11 @@ actor LogForwarder {
     private var delivered: (batch: Timestamp, count: Int) = (.zero, 0)
     /// Where the last bytes sent on this connection began, oldest first.
     private var recent: [(start: LogBuffer.Checkpoint, bytes: Int)] = []
+    private var turn: (place: AsyncPool.Place, end: ContinuousClock.Instant)?
 
+    private static let turns: AsyncPool = AsyncPool(
+        PoolLimits("log backlogs", places: 3, share: 2, reserved: 0, queue: 100_000, wait: .seconds(3600), hold: nil))
+    private static let turnLength: Duration = .seconds(2)
     /// How much a collector that stopped reading is assumed to have left in its socket buffer.
     private static let unreadBytesMax = 1 << 20
     private static let retryDelayMax = Duration.seconds(5)
@@ -65,6 +70,7 @@ actor LogForwarder {
             }
             if backoff.attempts > 0 { logger.info("log delivery has resumed") }
             backoff.reset()
+            if TaskOrigin.isSent(with: envelope.options) { await takeTurns(hasBacklog: !isCaughtUp) }
             guard isCaughtUp else {
                 await Task.yield()
                 continue
@@ -75,6 +81,19 @@ actor LogForwarder {
             }
             await file.wait(after: progress.version)
         }
+    }
+
+    /// VictoriaLogs keeps megabytes for each connection that has been busy, until it closes. After an outage, the
+    /// backlogs of all containers would exhaust its memory. So they are sent in turns, and each ends its connection.
+    private func takeTurns(hasBacklog: Bool) async {
+        if let turn, !hasBacklog || .now > turn.end { disconnect() }
+        guard hasBacklog, turn == nil else { return }
+        var place: AsyncPool.Place? = try? Self.turns.take(for: .noStack)
+        if place == nil {
+            disconnect()
+            place = try? await Self.turns.wait(for: .noStack)
+        }
+        turn = place.map { ($0, .now + Self.turnLength) }
     }
 
     /// Returns whether the batch reached the end of the log.
@@ -129,7 +148,8 @@ actor LogForwarder {
         {
             return connection.link
         }
-        disconnect()
+        connection?.link.close()
+        (connection, recent) = (nil, [])
         var failure: (any Error)?
         for address in collector.addresses {
             do {
@@ -147,7 +167,8 @@ actor LogForwarder {
 
     private func disconnect() {
         connection?.link.close()
-        (connection, recent) = (nil, [])
+        turn?.place.release()
+        (connection, recent, turn) = (nil, [], nil)
     }
 
     @Sendable private static func secondsEastOfUTC(at seconds: Int64) -> Int {
