@@ -92,7 +92,7 @@ volumes:
 
 secrets:
   grafana_password:
-    content: "${GRAFANA_PASSWORD:-admin}"
+    content: "${GRAFANA_PASSWORD:?choose a password for Grafana, and set it in .env}"
   # For nodes with --metrics-require-token: swarmctl token create --role viewer prometheus
   metrics_token:
     content: "${METRICS_TOKEN:-none}"

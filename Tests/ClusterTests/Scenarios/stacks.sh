@@ -120,7 +120,9 @@ removed kept
 is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl config ls -q --filter label=com.swarmd.stack.revision)"
 
 monitoring=("$root/Compose/monitoring/stack.yml" "$here/stacks/monitoring.yml")
-example monitoring ALERT_URL=http://198.18.0.200/ "${monitoring[@]}"
+status 1 "monitoring without a password" stack deploy -c "${monitoring[0]}" --resolve-image never monitoring
+said "GRAFANA_PASSWORD.*choose a password"
+GRAFANA_PASSWORD=test example monitoring ALERT_URL=http://198.18.0.200/ "${monitoring[@]}"
 eventually 20 "Grafana's files" logged monitoring 'grafana.*files 5$'
 removed monitoring
 

@@ -14,7 +14,7 @@ monitoring=$(template monitoring)
 sed 's/_interval: 15s/_interval: 1s/' "$monitoring/prometheus.yml" >prometheus.yml
 loader=/lib64
 [ -d $loader ] || loader=/lib
-PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader PROMETHEUS_CONFIG=$work/prometheus.yml \
+GRAFANA_PASSWORD=test PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader PROMETHEUS_CONFIG=$work/prometheus.yml \
   deploy -c "$monitoring/stack.yml" -c "$observe/metrics/stand-ins.yml" monitoring
 import_envoy_image 2
 mesh=$(template mesh)/stack.yml

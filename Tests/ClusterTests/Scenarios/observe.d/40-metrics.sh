@@ -19,7 +19,7 @@ loader=/lib64
 [ -d $loader ] || loader=/lib
 whole=$(ctl token create -q --role viewer prometheus)
 ALERT_URL=http://198.18.0.200:9094/ ALERT_WAIT=1s PROMETHEUS_ADDRESS=198.18.0.0/24 LOADER_DIRECTORY=$loader \
-  PROMETHEUS_CONFIG=$CLUSTER_DIR/prometheus.yml METRICS_TOKEN=$whole \
+  PROMETHEUS_CONFIG=$CLUSTER_DIR/prometheus.yml METRICS_TOKEN=$whole GRAFANA_PASSWORD=test \
   ctl stack deploy -c "$shipped/stack.yml" -c "$parts/metrics/stand-ins.yml" --resolve-image never monitoring >/dev/null
 
 ctl network create -d overlay watched >/dev/null
