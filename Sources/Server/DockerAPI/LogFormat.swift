@@ -30,16 +30,7 @@ struct LogFormat: Sendable {
 
     /// As Go's `url.QueryEscape`.
     private static func escaped(_ text: String) -> String {
-        text.utf8.reduce(into: "") { result, byte in
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"), UInt8(ascii: "."),
-                UInt8(ascii: "~"):
-                result.unicodeScalars.append(Unicode.Scalar(byte))
-            case UInt8(ascii: " "): result += "+"
-            default: result += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-            }
-        }
+        String(text.percentEncoded(keeping: "-_.~ ", uppercase: true).map { $0 == " " ? "+" : $0 })
     }
 
     /// Of a frame: stream, padding, length.

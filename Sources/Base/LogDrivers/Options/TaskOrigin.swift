@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Where a task's lines come from, as its node was told by the managers. No container can choose these names.
 ///
 /// The members' names are keys on disk.
@@ -30,10 +32,6 @@ package struct TaskOrigin: Codable, Sendable, Equatable {
 
     /// Percent-encodes what could end a field. Collectors disagree about the RFC's own escapes with a backslash.
     static func escaped(_ text: String, bytesMax: Int) -> String {
-        let parts: [String] = text.utf8.prefix(bytesMax).map { byte in
-            let isPlain: Bool = (0x21...0x7E).contains(byte) && !#""%\]"#.utf8.contains(byte)
-            return isPlain ? String(UnicodeScalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
-        }
-        return String(parts.joined().prefix(bytesMax))
+        String(text.prefix(bytesMax).percentEncoded(keeping: "!#$&'()*+,-./:;<=>?@[^_`{|}~").prefix(bytesMax))
     }
 }

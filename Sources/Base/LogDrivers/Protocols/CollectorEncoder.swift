@@ -63,8 +63,8 @@ package struct CollectorEncoder: Sendable {
             switch format {
             case .syslog(let layout, let facility, let hasLengthPrefix):
                 SyslogEncoder(
-                    envelope: envelope, host: host, format: layout, facility: facility, hasLengthPrefix: hasLengthPrefix
-                )
+                    envelope: envelope, host: host, format: layout, facility: facility,
+                    hasLengthPrefix: hasLengthPrefix, swarmFields: envelope.swarmFields)
             case .journald: JournalEncoder(envelope: envelope)
             case .fluentd(let hasNanoseconds, let requestsAcknowledgement):
                 FluentdEncoder(

@@ -29,6 +29,12 @@ package struct LogEnvelope: Codable, Sendable, Equatable {
         task = TaskOrigin.isSent(with: options) ? origin.task : nil
     }
 
+    /// What follows the time in the syslog format `swarm`.
+    var swarmFields: String {
+        let names = [(hostname, 255), (tag, 48)].map { $0.isEmpty ? "-" : TaskOrigin.escaped($0, bytesMax: $1) }
+        return " \(names[0]) \(names[1]) - - \(task?.structuredData ?? "-") "
+    }
+
     /// Roughly the bytes that the envelope adds to a message.
     package var overheadBytes: Int {
         attributes.reduce(512 + command.utf8.count + 2 * tag.utf8.count) {

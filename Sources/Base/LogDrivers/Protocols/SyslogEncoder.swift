@@ -8,25 +8,12 @@ struct SyslogEncoder: MessageEncoder {
     let format: Collector.SyslogFormat
     let facility: Int
     let hasLengthPrefix: Bool
-    /// What follows the time in the format `swarm`.
-    private let swarmFields: String
+    /// The envelope's, which are the same for each line.
+    let swarmFields: String
 
     /// Collectors turn a message that begins with one of these into fields, which could replace the task's names.
     private static let cookies: [[UInt8]] = [Array("@cee:".utf8), Array("CEF:".utf8)]
     private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-
-    init(
-        envelope: LogEnvelope, host: CollectorEncoder.Host, format: Collector.SyslogFormat, facility: Int,
-        hasLengthPrefix: Bool
-    ) {
-        (self.envelope, self.host, self.format) = (envelope, host, format)
-        (self.facility, self.hasLengthPrefix) = (facility, hasLengthPrefix)
-        func field(_ text: String, bytesMax: Int) -> String {
-            text.isEmpty ? "-" : TaskOrigin.escaped(text, bytesMax: bytesMax)
-        }
-        let (hostname, tag) = (field(envelope.hostname, bytesMax: 255), field(envelope.tag, bytesMax: 48))
-        swarmFields = " \(hostname) \(tag) - - \(envelope.task?.structuredData ?? "-") "
-    }
 
     func encode(_ line: LogLine, fragment: FragmentCounter.Fragment?) -> CollectorMessage? {
         guard !line.text.isEmpty else { return nil }

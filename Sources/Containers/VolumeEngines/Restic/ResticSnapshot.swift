@@ -86,13 +86,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package static func preliminaryTags(volume: String) -> [String] { [preliminaryTag, tag("of", volume)] }
 
     /// restic splits tags at commas, and a stack's name can be any text. So other bytes are written as `%2C`.
-    static func tag(_ key: String, _ value: String) -> String {
-        value.utf8.reduce(key + "=") { text, byte in
-            let character = Character(Unicode.Scalar(byte))
-            let isPlain: Bool = byte < 0x80 && (character.isLetter || character.isNumber || "_.-".contains(character))
-            return text + (isPlain ? String(character) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16))
-        }
-    }
+    static func tag(_ key: String, _ value: String) -> String { key + "=" + value.percentEncoded(keeping: "_.-") }
 
     func value(_ key: String) -> String? {
         guard let tag = tags.first(where: { $0.hasPrefix(key + "=") }) else { return nil }

@@ -67,7 +67,8 @@ package final class PrometheusClient: Sendable {
 
     private func post(_ query: String) async -> Result<Double, SwarmError> {
         var request: HTTPClientRequest = request
-        request.body = .bytes(ByteBuffer(string: "timeout=\(timeout / .seconds(1))&query=\(Self.escaped(query))"))
+        let form: String = "timeout=\(timeout / .seconds(1))&query=" + query.percentEncoded(keeping: "")
+        request.body = .bytes(ByteBuffer(string: form))
         do {
             if settings.caFile != nil { request.tlsConfiguration = try settings.tls() }
             let (status, body) = try await http.fetch(request, limit: Self.maximumResponseBytes)
@@ -79,10 +80,6 @@ package final class PrometheusClient: Sendable {
                 "the result is larger than \(Self.maximumResponseBytes >> 10) KiB: wrap the query in sum()"
             return .failure(SwarmError(.resourceExhausted, text))
         } catch { return .failure(SwarmError(.unavailable, "cannot reach Prometheus: \(Self.describe(error))")) }
-    }
-
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { ($0 < 16 ? "%0" : "%") + String($0, radix: 16) }.joined()
     }
 
     private static func describe(_ error: any Error) -> String {

@@ -33,18 +33,7 @@ struct ForwardedRequestHead: Codable, Sendable {
         return HTTPRequestHead(version: .http1_1, method: HTTPMethod(rawValue: method), uri: uri, headers: fields)
     }
 
-    private static func escaped(_ text: String) -> String {
-        var result = ""
-        for byte in text.utf8 {
-            let character = Character(Unicode.Scalar(byte))
-            if character.isASCII, character.isLetter || character.isNumber || "-_.".contains(character) {
-                result.append(character)
-            } else {
-                result += (byte < 16 ? "%0" : "%") + String(byte, radix: 16)
-            }
-        }
-        return result
-    }
+    private static func escaped(_ text: String) -> String { text.percentEncoded(keeping: "-_.") }
 }
 
 /// The first message from the node. The names of the properties and cases are part of the peer protocol.
