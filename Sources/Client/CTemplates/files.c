@@ -38,6 +38,15 @@ END
 BEGIN("hello/www/cgi-bin/index.cgi")
 #embed "../../../Compose/hello/www/cgi-bin/index.cgi"
 END
+BEGIN("logs/ship-audit.sh")
+#embed "../../../Compose/logs/ship-audit.sh"
+END
+BEGIN("logs/stack.yml")
+#embed "../../../Compose/logs/stack.yml"
+END
+BEGIN("logs/team.sh")
+#embed "../../../Compose/logs/team.sh"
+END
 BEGIN("monitoring/dashboards/cluster.json")
 #embed "../../../Compose/monitoring/dashboards/cluster.json"
 END
@@ -46,6 +55,9 @@ BEGIN("monitoring/dashboards/requests.json")
 END
 BEGIN("monitoring/dashboards/services.json")
 #embed "../../../Compose/monitoring/dashboards/services.json"
+END
+BEGIN("monitoring/logs.yml")
+#embed "../../../Compose/monitoring/logs.yml"
 END
 BEGIN("monitoring/prometheus.yml")
 #embed "../../../Compose/monitoring/prometheus.yml"

@@ -41,7 +41,6 @@ struct StackTemplate {
             name: "monitoring", folder: "monitoring", summary: "Prometheus, Alertmanager and Grafana for the swarm",
             nextCommands: [
                 "# Start swarmd on every node with --metrics-addr 0.0.0.0:9323, and set GRAFANA_PASSWORD in .env.",
-                "# Without that, Grafana's password is admin.",
                 "ALERT_URL=https://example.com/hook swarmctl stack deploy --wait -c stack.yml monitoring",
             ]),
         StackTemplate(
@@ -76,6 +75,12 @@ struct StackTemplate {
                 "swarmctl policy image set --scanner http://127.0.0.1:4955 --scanner-token-file token "
                     + "--scanner-timeout 1m --scanner-exempt-stack scanner --scanner-mode warn",
                 "swarmctl service trigger --wait scanner_scan; swarmctl service runs --logs last scanner_scan",
+            ]),
+        StackTemplate(
+            name: "logs", folder: "logs", summary: "VictoriaLogs, which keeps and indexes the logs of all nodes",
+            nextCommands: [
+                "sh team.sh add ops --all  # prints a token that reads everything",
+                "swarmctl stack deploy --wait -c stack.yml logs", "swarmctl swarm update --log-driver central",
             ]),
     ]
 

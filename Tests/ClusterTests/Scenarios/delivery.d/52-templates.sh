@@ -3,7 +3,8 @@
 echo "-- stack init"
 init() { env -C "$1" SWARM_HOST="unix://$CLUSTER_DIR/absent.sock" "$SWARM_BIN/swarmctl" stack init "${@:2}"; }
 work=$(mktemp -d "$CLUSTER_DIR/templates-XXXXXX")
-is "the templates" "TEMPLATE web postgres postgres-ha cron monitoring forwardauth git mesh scanner" "$(init "$work" | cut -d ' ' -f 1 | xargs)"
+is "the templates" "TEMPLATE web postgres postgres-ha cron monitoring forwardauth git mesh scanner logs" \
+  "$(init "$work" | cut -d ' ' -f 1 | xargs)"
 refused 'Choose one of web' init "$work" ../web
 echo mine >"$work/stack.yml"
 refused 'overwrite stack.yml' init "$work" web
