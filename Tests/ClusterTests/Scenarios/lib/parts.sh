@@ -56,16 +56,16 @@ template() (
 # run_parts FOLDER NODES [CHECK]: starts a cluster in which nodes 1 to 3 are managers, and runs the parts in FOLDER.
 run_parts() {
   parts=$(cd "$(dirname "$0")" && pwd)/$1 node_count=$2
-  local names file files=("$parts"/*.sh)
+  local names file scripts=("$parts"/*.sh)
   if [[ -z ${PARTS:-} && -n ${TEST_SCENARIOS:-} ]]; then
-    files=()
-    while read -r file; do ! is_selected "$1/$file" || files+=("$parts/$file"); done < <(
+    scripts=()
+    while read -r file; do ! is_selected "$1/$file" || scripts+=("$parts/$file"); done < <(
       find "$parts" -name '*.sh' -printf '%P\n' | LC_ALL=C sort)
   elif [ -n "${PARTS:-}" ]; then
     read -ra names <<<"${PARTS//.sh/}"
-    names=("${names[@]/%/.sh}") files=("${names[@]/#/$parts/}")
+    names=("${names[@]/%/.sh}") scripts=("${names[@]/#/$parts/}")
   fi
-  run_in_sequence start_managers "${3:-check_leftovers}" "${files[@]}"
+  run_in_sequence start_managers "${3:-check_leftovers}" "${scripts[@]}"
 }
 start_managers() { cluster up "$node_count" --managers 3 >/dev/null; }
 check_leftovers() {

@@ -74,7 +74,7 @@ private final class Reply: ChannelInboundHandler, Sendable {
     init(text: String) { self.text = text }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        guard String(buffer: unwrapInboundIn(data)).contains("query=%75%70") else { return }
+        guard String(buffer: unwrapInboundIn(data)).contains("query=up") else { return }
         context.writeAndFlush(NIOAny(ByteBuffer(string: text)), promise: nil)
     }
 }
