@@ -45,6 +45,13 @@ services:
             gap "OUTDATED: the last scan is older than $$SCAN_HOURS hours."
           [ "$$status" = succeeded ] || gap "INCOMPLETE: the scan failed: $$reason"
           show "Run $$run of $$SCANNER ended at $$ended. Each node's last line counts its findings:" scan_log
+          # A job leaves out nodes that are paused or down, although their tasks may run.
+          nodes=$$(swarmctl node ls --format '{{if ne .Availability "Drain"}}{{.Hostname}}{{end}}' 2>&1) ||
+            { gap "NOT READ: the nodes: $$nodes"; return; }
+          for node in $$nodes; do
+            printf '%s\n' "$$text" | cut -d ' ' -f 1 | grep -qxF -e "$$node:" ||
+              gap "INCOMPLETE: node $$node is not in the scan."
+          done
         }
         scan_log() {
           log=$$(swarmctl service runs --logs "$$run" -- "$$SCANNER" 2>&1)

@@ -48,7 +48,9 @@ def scan_containers() -> dict[str, Any]:
             try:
                 ask_node(f"/images/{image_id}/json")
             except NotFound:
-                del images[image_id]  # It was removed meanwhile, so nothing runs it.
+                entry["error"] = "its image is gone, because a load, import or tag replaced it: restart it"
+                if all(each["ImageID"] != image_id for each in retrying(lambda: ask_node("/containers/json"))):
+                    del images[image_id]
             except Failure:
                 pass
     return images

@@ -106,6 +106,10 @@ eventually 60 "the earlier rules are back" create_on 2 blog again --with-registr
 cp "$root/Compose/scanner/exceptions.txt" "$files"
 SEVERITY=medium deploys
 refused 'CVE-2026-1002 \(MEDIUM\)' create_on 1 shop medium shop_web
+import_debian 3 loaded:1 3.0.2-1
+scans
+reports 'blog_loaded .*not scanned: its image is gone'
+has_metric 'scanner_unscanned\{.*blog_loaded' || fail "a running image that was replaced has no metric"
 ctl service rm blog_loaded blog_excepted blog_again >/dev/null
 
 echo "-- a new database, a stale one, and none"

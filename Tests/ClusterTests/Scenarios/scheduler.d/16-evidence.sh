@@ -53,15 +53,21 @@ reports "^  proven: backed up at $date .*; verified at $date" "^  unproven: back
   'NOT READ: scanner_scan has no finished run'
 if grep -qF -e "$secret" -e throw-away "$work/report"; then fail "the report has a secret"; fi
 
-echo "a clean scan, and an old one that failed"
+echo "a clean scan, one without a paused node, and an old one that failed"
 succeeds service trigger --wait scanner_scan
 reports "^Run 1 of scanner_scan ended at $date" '^  node4: no findings' 'gaps: none$'
+ctl node update --availability pause node4 >/dev/null
+succeeds service trigger --wait scanner_scan
+ctl node update --availability active node4 >/dev/null
+reports '^  node3: no findings' 'INCOMPLETE: node node4 is not in the scan' 'gaps: Vulnerability scan$'
 change --env-add FINDING=CVE-2000-1 scanner_scan
 refused failed ctl service trigger --wait scanner_scan
 change --env-add SCAN_HOURS=0 cis_report
-reports '^Run 2 of scanner_scan' 'INCOMPLETE: the scan failed' '^  node.: CVE-2000-1' OUTDATED 'gaps: Vulnerability scan$'
+reports '^Run 3 of scanner_scan' 'INCOMPLETE: the scan failed' '^  node.: CVE-2000-1' OUTDATED 'gaps: Vulnerability scan$'
 
 echo "a lesser role, and a node that does not respond"
+change --env-rm FINDING scanner_scan
+succeeds service trigger --wait scanner_scan
 CIS_ROLE=operator deploy cis-report.yml cis report
 reports 'NOT READ' 'has the role operator' 'gaps: Access$'
 deploy cis-report.yml cis report
