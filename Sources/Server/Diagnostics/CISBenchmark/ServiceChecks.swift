@@ -186,7 +186,12 @@ struct ServiceChecks {
         let addresses = check(
             "5.14", ok: "no port is published on every address",
             .problem("that publish ports on every address", remedy: Self.update("--publish-address SUBNET")) {
-                !$0.ports.isEmpty && $0.spec.options.publishAddress.isEmpty
+                let everywhere: [IPSubnet] = ["0.0.0.0/0", "::/0"].compactMap { IPSubnet($0) }
+                let (own, isOpen) = ($0.spec.options.portAddresses, $0.spec.options.publishAddress.isEmpty)
+                return $0.ports.contains { port in
+                    let subnets: [IPSubnet] = own.filter { $0.applies(to: port) }.map(\.subnet)
+                    return subnets.isEmpty ? isOpen : subnets.contains(where: everywhere.contains)
+                }
             })
         let bridge = check(
             "5.30", ok: "no service is attached to the default bridge",

@@ -108,6 +108,13 @@ private func bind(_ source: String, readOnly: Bool = false) -> [Mount] {
         #expect(checks { $0.container.healthcheck = HealthConfig(test: ["NONE"]) } == ["5.27"])
         #expect(
             checks { $0.web.endpointSpec = EndpointSpec(ports: [PortConfig(publishedPort: 22)]) } == ["5.8", "5.14"])
+        for (address, expected) in [("127.0.0.1:5514", []), ("0.0.0.0:5514", ["5.14"]), ("127.0.0.1:5515", ["5.14"])] {
+            let found: [String] = checks {
+                $0.web.endpointSpec = EndpointSpec(ports: [PortConfig(publishedPort: 5514)])
+                $0.web.labels = [PortAddress.label: address]
+            }
+            #expect(found == expected)
+        }
     }
 
     @Test func `mounts are judged by their normalized source`() {
