@@ -10,7 +10,9 @@ package struct QuarantineRequest: ResourcePayload {
     package var reason: String?
     package var isEgressOnly: Bool?
 
-    package init(reason: String?) { self.reason = reason }
+    package init(reason: String?, isEgressOnly: Bool? = nil) {
+        (self.reason, self.isEgressOnly) = (reason == "" ? nil : reason, isEgressOnly)
+    }
 
     package func validate() throws(SwarmError) {
         guard let reason else { return }

@@ -39,10 +39,10 @@ enum QuarantineRoutes {
             let store = try await api.read()
             let visible = Visibility(request.principal, store)
             var entries: [Entry] = []
-            store.services.forEach { if $0.quarantine != nil, visible.includes($0) { entries.append(Entry($0)) } }
             store.services.forEach { service in
-                guard service.imposedRules?.egressQuarantine != nil, visible.includes(service) else { return }
-                entries.append(Entry(service, ofEgress: true))
+                guard visible.includes(service) else { return }
+                if service.quarantine != nil { entries.append(Entry(service)) }
+                if service.imposedRules?.egressQuarantine != nil { entries.append(Entry(service, ofEgress: true)) }
             }
             store.tasks.forEach { task in
                 guard task.hasOwnQuarantine, !task.status.state.isTerminal, visible.includes(task) else { return }
@@ -51,13 +51,11 @@ enum QuarantineRoutes {
             return try .report(entries.sorted { ($0.name, $0.id, $0.kind) < ($1.name, $1.id, $1.kind) })
         }
         router.on(.POST, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
-            let payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
-            return try await change(request, api) { .quarantine($0, payload) }
+            try await change(request, api) { .quarantine($0, QuarantineRequest(reason: request.value("reason"))) }
         }
         // A daemon of an earlier release would ignore a parameter, and cut off everything.
         router.on(.POST, "/swarmd/quarantines/{id}/egress", access: .operator, stacks: .filtered) { request in
-            var payload = QuarantineRequest(reason: request.value("reason").flatMap { $0.isEmpty ? nil : $0 })
-            payload.isEgressOnly = true
+            let payload = QuarantineRequest(reason: request.value("reason"), isEgressOnly: true)
             return try await change(request, api) { .quarantine($0, payload) }
         }
         router.on(.DELETE, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
