@@ -22,6 +22,14 @@ package enum LogDriverCheck {
         }
     }
 
+    /// As in Docker, options without a driver replace the whole default, which their author rarely means.
+    package static func warnings(of service: ServiceSpec, in swarm: ClusterSpec?) -> [String] {
+        guard TaskOrigin.isSent(with: swarm?.taskDefaults?.logDriver?.options),
+            let own = service.taskTemplate.logDriver, (own.name ?? "").isEmpty
+        else { return [] }
+        return ["service \(service.name) sends no central logs, unless you remove its own log options"]
+    }
+
     /// A node of an earlier release would fail every task that has this driver.
     package static func features(of driver: Driver?, replacing old: Driver?) -> [Feature] {
         guard TaskOrigin.isSent(with: driver?.options), !TaskOrigin.isSent(with: old?.options) else { return [] }

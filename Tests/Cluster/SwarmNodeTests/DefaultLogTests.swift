@@ -36,6 +36,15 @@ import Testing
         #expect(refusal == nil && stored == nil)
     }
 
+    @Test(arguments: [nil, "local"]) mutating func `log options without a driver warn`(name: String?) throws {
+        #expect(try update(TaskDefaults(logDriver: Self.central)) == nil)
+        var spec: ServiceSpec = NodeHarness.spec("web")
+        spec.taskTemplate.logDriver = Driver(name: name, options: ["max-size": "10m"])
+        let response: ControlResponse? = try node.request(.createService(spec, registryAuth: nil))?.get()
+        guard case .created(_, let warnings)? = response else { throw SwarmError(.internal, "nothing was created") }
+        #expect(warnings.contains { $0.contains("sends no central logs") } == (name == nil))
+    }
+
     @Test mutating func `the format waits for the last node's upgrade`() throws {
         var description: NodeDescription = NodeDescription(hostname: "old")
         description.featureLevel = .mesh

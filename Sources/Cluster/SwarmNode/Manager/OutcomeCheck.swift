@@ -6,7 +6,7 @@ import SwarmModel
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
     case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
-    case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity
+    case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity, logDriver
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -51,6 +51,7 @@ enum OutcomeCheck: CaseIterable {
                 return []
             }
         case .priority: try outcome.review { TaskPriority.warnings(of: $0.spec, was: store.services[$0.id]?.spec) }
+        case .logDriver: try outcome.review { LogDriverCheck.warnings(of: $0.spec, in: store.cluster?.spec) }
         case .oneOff:
             try outcome.review { service throws(SwarmError) in
                 try OneOffCheck(store: store).check(service)

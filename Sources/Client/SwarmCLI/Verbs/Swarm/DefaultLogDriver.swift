@@ -10,7 +10,7 @@ package enum DefaultLogDriver {
         "Default log driver of new tasks: DRIVER[,OPTION=VALUE...], central for the logs template, or \"\" to clear it")
 
     static let notice: String = """
-        Running tasks keep their log driver, and so do services that name their own.
+        Running tasks keep their log driver, and so do services with their own driver or log options.
         To move a service's tasks now: swarmctl service update --force SERVICE
         """
 
