@@ -107,14 +107,7 @@ extension EngineRoutes {
             if let container { await tell(started, container, ["execID": id]) }
             return Response(.ok)
         }
-        var headers = ExecFraming.headers(request, isTTY: isTTY)
-        let asksForUpgrade = request.head.headers.contains(name: "upgrade")
-        if asksForUpgrade {
-            headers.add(name: "Connection", value: "Upgrade")
-            headers.add(name: "Upgrade", value: "tcp")
-        }
-        let status: HTTPResponseStatus =
-            asksForUpgrade ? .custom(code: 101, reasonPhrase: "UPGRADED") : .ok
+        let (status, headers) = ExecFraming.hijackHead(request, isTTY: isTTY)
         let runtime = node.runtime
         return Response(
             status, headers: headers,
@@ -171,6 +164,14 @@ enum ExecFraming {
         let isNamed = (request.version ?? EngineRoutes.maximumVersion) >= multiplexedSince
         let kind = !isTTY && isNamed ? "multiplexed-stream" : "raw-stream"
         return ["Content-Type": "application/vnd.docker.\(kind)"]
+    }
+
+    /// The head of a response that takes the connection over. It upgrades only if the client has asked for that.
+    static func hijackHead(_ request: Request, isTTY: Bool) -> (status: HTTPResponseStatus, headers: HTTPHeaders) {
+        var fields: HTTPHeaders = headers(request, isTTY: isTTY)
+        guard request.head.headers.contains(name: "upgrade") else { return (.ok, fields) }
+        fields.add(contentsOf: [("Connection", "Upgrade"), ("Upgrade", "tcp")])
+        return (.custom(code: 101, reasonPhrase: "UPGRADED"), fields)
     }
 
     static func frame(_ stream: LogLine.Stream, _ bytes: [UInt8], isTTY: Bool) -> ByteBuffer {

@@ -136,12 +136,7 @@ extension EngineRoutes {
         let wantsInput = request.flag("stdin")
         let isTTY = info.request?.spec.tty == true
         let detachKeys = try Self.detachKeys(request.value("detachKeys"), "detach")
-        var headers = ExecFraming.headers(request, isTTY: isTTY)
-        let asksForUpgrade = request.head.headers.contains(name: "upgrade")
-        if asksForUpgrade {
-            headers.add(name: "Connection", value: "Upgrade")
-            headers.add(name: "Upgrade", value: "tcp")
-        }
+        let (status, headers) = ExecFraming.hijackHead(request, isTTY: isTTY)
         // Before the head goes out: the client starts the container when it has it.
         var streams: (any ProcessStreams)?
         if request.flag("stream") {
@@ -152,7 +147,7 @@ extension EngineRoutes {
         let wanted = (stdout: request.flag("stdout"), stderr: request.flag("stderr"))
         let (showsLogs, runtime) = (request.flag("logs"), node.runtime)
         return Response(
-            asksForUpgrade ? .custom(code: 101, reasonPhrase: "UPGRADED") : .ok, headers: headers,
+            status, headers: headers,
             body: .hijack { raw in
                 if showsLogs, let lines = try? await runtime.logs(info.id, LogOptions()) {
                     for try await line in lines {
