@@ -157,14 +157,19 @@ package struct EngineInfo: Sendable, Decodable {
         package var address: String
         enum CodingKeys: String, CodingKey { case nodeID = "NodeID", address = "Addr" }
     }
+    package struct ClusterInfo: Sendable, Decodable {
+        package var tlsInfo: TLSInfo?
+        enum CodingKeys: String, CodingKey { case tlsInfo = "TLSInfo" }
+    }
     package struct Swarm: Sendable, Decodable {
+        package var cluster: ClusterInfo?
         package var nodeID: String?
         package var state: String?
         package var controlAvailable: Bool?
         package var remoteManagers: [RemoteManager]?
         enum CodingKeys: String, CodingKey {
             case nodeID = "NodeID", state = "LocalNodeState", controlAvailable = "ControlAvailable",
-                remoteManagers = "RemoteManagers"
+                remoteManagers = "RemoteManagers", cluster = "Cluster"
         }
     }
     package var name: String?

@@ -52,6 +52,7 @@ is "the operator's networks" "ingress ours_default" "$(as "$operator" docker net
 refused 'the right "administer"' as "$operator" docker run --rm busybox:latest true
 refused 'the right "all stacks"' as "$operator" docker volume create ours_extra
 refused 'the right "environment"' as "$viewer" ctl stack history ours
+is "a viewer's format for nodes" Ready "$(as "$viewer" ctl node ls --format '{{.TLSStatus}}' | sort -u)"
 as "$deployer" ctl stack history ours | finds deploy || fail "the deployer sees no revision"
 as "$deployer" docker stack deploy --resolve-image never -c "$CLUSTER_DIR/roles.yml" ours2 >/dev/null
 

@@ -14,10 +14,8 @@ enum NodeVerbs {
     ) { invocation in
         let nodes = try await invocation.client.nodes(filters: invocation.filters)
         let isQuiet = invocation.isOn("quiet")
-        let own = isQuiet || nodes.isEmpty ? "" : try await invocation.client.info().swarm?.nodeID ?? ""
-        let cluster =
-            isQuiet || invocation.listFormat("nodesFormat") == nil ? nil : try await invocation.client.cluster()
-        let listing = NodeListing.listing(nodes, own: own, trust: cluster?.tlsInfo)
+        let swarm: EngineInfo.Swarm? = isQuiet || nodes.isEmpty ? nil : try await invocation.client.info().swarm
+        let listing = NodeListing.listing(nodes, own: swarm?.nodeID ?? "", trust: swarm?.cluster?.tlsInfo)
         invocation.console.write(try listing.render(format: invocation.listFormat("nodesFormat"), quiet: isQuiet))
         for node in nodes where node.status.state == "ready" && !isQuiet {
             guard let problem = node.description.runtimeProblem else { continue }
