@@ -89,6 +89,8 @@ struct SwarmFacts {
         request.spec.env?.removeAll { $0.hasPrefix("SWARMD_VOLUME_GENERATION=") }
         effects.formUnion(try lines(json: request.spec, subject))
         (request.id, request.name, request.spec) = ("", "", ContainerSpec())
+        // Either path may place a task on another node.
+        request.nodeName = request.nodeName.map { _ in "its node" }
         request.labels = request.labels.filter { !$0.key.hasPrefix("com.docker.swarm.") }
         if case .namespace = request.network { request.network = .namespace(path: "") }
         // These begin with an address, and may have the container's ID as its host name.
