@@ -11,6 +11,9 @@ static const struct {
     const char *name;
     const unsigned char *text;
 } files[] = {
+BEGIN("app/stack.yml")
+#embed "../../../Compose/app/stack.yml"
+END
 BEGIN("cron/stack.yml")
 #embed "../../../Compose/cron/stack.yml"
 END

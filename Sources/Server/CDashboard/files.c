@@ -86,6 +86,9 @@ END
 BEGIN("explanation.js")
 #embed "Page/explanation.js"
 END
+BEGIN("first-steps.js")
+#embed "Page/first-steps.js"
+END
 BEGIN("follower.js")
 #embed "Page/follower.js"
 END

@@ -9,6 +9,17 @@ struct StackTemplate {
 
     static let all: [StackTemplate] = [
         StackTemplate(
+            name: "app", folder: "app", summary: "A web application with PostgreSQL, HTTPS and verified backups",
+            nextCommands: [
+                "swarmctl edge enable  # once for the swarm",
+                "swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET  # once for the swarm",
+                "head -c 24 /dev/urandom | base64 -w 0 | swarmctl secret create app_db_password -",
+                "(umask 077; head -c 24 /dev/urandom | base64 -w 0 >admin-password)  # to sign in as admin",
+                "swarmctl secret create app_admin_password admin-password",
+                "DOMAIN=app.example.com swarmctl stack deploy --wait -c stack.yml app",
+                "swarmctl volume backup --target offsite app_data", "swarmctl volume verify app_data",
+            ]),
+        StackTemplate(
             name: "web", folder: "hello", summary: "A web application, built from a Dockerfile and served over HTTPS",
             nextCommands: [
                 "swarmctl edge enable  # once for the swarm",

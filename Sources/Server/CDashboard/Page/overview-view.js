@@ -8,7 +8,7 @@ import { findings, pastFailures, quorum, worstTone } from "./health.js";
 import { icon } from "./icons.js";
 import * as model from "./model.js";
 import { Pager } from "./paging.js";
-import { session } from "./session.js";
+import { can, session } from "./session.js";
 import { store } from "./store.js";
 import { followUsage, nodeMeters, usageCharts } from "./usage.js";
 
@@ -16,6 +16,9 @@ import { followUsage, nodeMeters, usageCharts } from "./usage.js";
 /** @typedef {import("./store.js").Service} Service */
 
 const nodesMax = 6;
+/** A swarm with more services is past its first steps, and its overview does not load them. */
+const newSwarmServicesMax = 10;
+const hiddenStepsKey = "swarmd.first-steps-hidden";
 
 /** @param {string} label @param {string} href @param {number} part @param {number} whole @param {string} note */
 function figure(label, href, part, whole, note) {
@@ -108,11 +111,48 @@ function nodesCard(usage) {
     })));
 }
 
+/**
+ * @param {import("./router.js").ViewContext} view
+ * @param {() => void} refresh
+ * @returns {() => import("./dom.js").Child} Draws the first steps for the admin of a new swarm.
+ */
+function firstSteps(view, refresh) {
+  let isHidden = false;
+  try {
+    isHidden = localStorage.getItem(hiddenStepsKey) === "true";
+  } catch {
+    // Without storage, they return with the next visit.
+  }
+  const hide = () => {
+    isHidden = true;
+    refresh();
+    try {
+      localStorage.setItem(hiddenStepsKey, "true");
+    } catch {
+      // As above.
+    }
+  };
+  const isWanted = () => !isHidden && can("administer") && store.services.size <= newSwarmServicesMax;
+  /** @type {(() => import("./dom.js").Child) | undefined} */
+  let draw;
+  return () => {
+    if (!isWanted()) return undefined;
+    if (!draw) {
+      draw = () => undefined;
+      import("./first-steps.js").then(({ followFirstSteps }) => {
+        if (!view.signal.aborted) draw = followFirstSteps(view, isWanted, hide, refresh);
+      });
+    }
+    return draw();
+  };
+}
+
 /** @param {HTMLElement} root @param {import("./router.js").ViewContext} view */
 export function mount(root, view) {
   const usage = followUsage(view, {}, () => refresh.soon());
   const charts = usageCharts(view, {});
   const expiries = followExpiries(view, () => refresh.soon());
+  const steps = firstSteps(view, () => refresh.soon());
   const [attention, updates, earlier, ending] = [8, 5, 4, 4].map((size) => new Pager(size, () => refresh()));
   const refresh = view.live(() => {
     const open = [...findings(), ...expiryFindings(expiries)];
@@ -121,11 +161,12 @@ export function mount(root, view) {
       .sort((a, b) => compareNames(a.Name, b.Name));
     const calm = store.services.size ? emptyState({ icon: "check", title: "Nothing needs attention" }) : emptyState({
       icon: "services", title: "No services yet",
-      text: ["Deploy a stack with ", h("code", "swarmctl stack deploy"), ", and it appears here at once."],
+      action: can("deploy") && button("Deploy a stack", { icon: "add", href: "#/deploy" }),
     });
     return [
       pageHeader({ title: "Overview" }),
       healthCard(open),
+      steps(),
       h("div.columns",
         h("div.column",
           card({ title: "Needs attention", name: "attention", flush: true },

@@ -3,9 +3,9 @@
 echo "-- stack init"
 init() { env -C "$1" SWARM_HOST="unix://$CLUSTER_DIR/absent.sock" "$SWARM_BIN/swarmctl" stack init "${@:2}"; }
 work=$(mktemp -d "$CLUSTER_DIR/templates-XXXXXX")
-is "the templates" "TEMPLATE web postgres postgres-ha cron monitoring forwardauth git mesh scanner logs" \
+is "the templates" "TEMPLATE app web postgres postgres-ha cron monitoring forwardauth git mesh scanner logs" \
   "$(init "$work" | cut -d ' ' -f 1 | xargs)"
-refused 'Choose one of web' init "$work" ../web
+refused 'Choose one of app' init "$work" ../web
 echo mine >"$work/stack.yml"
 refused 'overwrite stack.yml' init "$work" web
 mv "$work/stack.yml" "$work/www"

@@ -63,7 +63,7 @@ def step_template() -> None:
     sign_in("deployer", "--stack=ledger")
     press("Stacks", "Deploy a stack", "Templates")
     browser.see("dialog .template")
-    browser.type(DOWN)
+    browser.type(DOWN * 2)
     browser.see("dialog .equivalent", "swarmctl stack init postgres")
     press("Use template")
     fill("BACKUP_TARGET", "local")
