@@ -1,4 +1,4 @@
-# An application that is built from this folder and served over HTTPS. See Sources/Documentation/getting-started.md.
+# An application that is built from this folder and served over HTTPS.
 name: hello
 
 services:

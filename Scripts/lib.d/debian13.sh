@@ -73,17 +73,17 @@ debian13_buildah() {
   echo "$prefix/bin"
 }
 
-# debian13_restic: prints the path of Debian 13's restic, which is fetched on first use.
-debian13_restic() {
-  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-restic
+# debian13_program NAME: prints the path of a Go program of Debian 13, which is fetched on first use.
+debian13_program() {
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/debian13-$1
   mkdir -p "$prefix"
   (
     flock 9 || exit
-    [ ! -x "$prefix/restic" ] || exit 0
-    debian_unpack trixie "$prefix/root" restic && "$prefix/root/usr/bin/restic" version >/dev/null &&
-      mv "$prefix/root/usr/bin/restic" "$prefix" && rm -r "${prefix:?}/root"
-  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's restic" >&2; return 1; }
-  echo "$prefix/restic"
+    [ ! -x "$prefix/$1" ] || exit 0
+    debian_unpack trixie "$prefix/root" "$1" && "$prefix/root/usr/bin/$1" --help >/dev/null &&
+      mv "$prefix/root/usr/bin/$1" "$prefix" && rm -r "${prefix:?}/root"
+  ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's $1" >&2; return 1; }
+  echo "$prefix/$1"
 }
 
 # debian13_clients: prints a directory with Docker's client in `bin`, and buildx and Compose in `cli-plugins`.

@@ -11,8 +11,8 @@ import Testing
 
     /// These start first, so that none of them runs alone at the end.
     private static let longest = [
-        "manual.sh", "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh", "faults.sh",
-        "dockerfiles.sh", "containers.sh", "released-state.sh", "mesh.sh", "rotation.sh", "small.sh",
+        "manual.sh", "tutorial.sh", "fleet.sh", "delivery.sh", "observe.sh", "database.sh", "stacks.sh", "scheduler.sh",
+        "faults.sh", "dockerfiles.sh", "containers.sh", "released-state.sh", "mesh.sh", "rotation.sh", "small.sh",
     ]
 
     /// The scripts for the rows of `Tests/tiers.txt` that `Scripts/test` has selected, or else all of them.

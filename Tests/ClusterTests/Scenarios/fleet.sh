@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# From bare servers to HTTPS as in the tutorial, then a fourth node and an upgrade, all through sshd.
+# From bare servers to HTTPS with the template `web`, then a fourth node and an upgrade, all through sshd.
 # shellcheck source=Tests/ClusterTests/Scenarios/lib/parts.sh
 source "$(dirname "$0")/lib/parts.sh"
 # shellcheck source=Tests/ClusterTests/Scenarios/fleet/servers.sh
@@ -28,9 +28,11 @@ refused 'start another swarm with --new-swarm' \
 on_server 1 test ! -e /var/lib/swarmd-install || fail "a refused command changed the server"
 
 echo "== the tutorial (at $SECONDS s)"
-work=$home blocks getting-started.md "Three servers to HTTPS" sh
+work=$home blocks getting-started.md "From a terminal" sh
+mv "$home/sh/1" "$home/sh/web"
+work=$home blocks install.md "Install over ssh" sh
 sed -i 's/10\.0\.0\.2/198.18.0.11/' "$home/sh/1"
-# step NUMBER: runs that block in the directory and the environment that the one before left.
+# step NAME: runs that block in the directory and the environment that the one before left.
 step() {
   # shellcheck disable=SC2016
   client bash -ec '[ ! -e shell ] || { source shell; cd "$PWD"; }; source ~/sh/"$1"; export -p >~/shell' - "$1"
