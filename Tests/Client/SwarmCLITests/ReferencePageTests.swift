@@ -63,36 +63,27 @@ import Testing
 
     // MARK: Commands
 
-    /// Commands such as `swarmctl ps` that repeat a command of a group, with that command's full name.
-    private static let shortcuts: [String: String] = {
-        let groups = SwarmCommand.root.children
-        var result: [String: String] = [:]
-        for shortcut in groups where shortcut.children.isEmpty {
-            for group in groups {
-                for command in group.children
-                where (command.summary, command.usage) == (shortcut.summary, shortcut.usage) {
-                    result["swarmctl \(shortcut.name)"] = "swarmctl \(group.name) \(command.name)"
-                }
-            }
-        }
-        return result
-    }()
-
     private func sections(_ command: Command, path: [String]) -> [String] {
         let name = path.joined(separator: " ")
-        guard !command.name.hasPrefix("__"), Self.shortcuts[name] == nil else { return [] }
+        guard !command.name.hasPrefix("__"), CommandHelp.shortcuts[name] == nil else { return [] }
         var result = [
             "\(path.count > 2 ? "###" : "##") \(name)",
             lines(command.summary.split(separator: "\n").map { cell(String($0)) }),
         ]
-        let usage = CommandHelp(command: command, path: name, columns: 80).usageLine.split(separator: " ").dropFirst()
+        let help = CommandHelp(command: command, path: name, columns: 80)
+        let usage = help.usageLine.split(separator: " ").dropFirst()
         result.append("Usage: `\(usage.joined(separator: " "))`")
         let aliases =
             command.aliases.map { (path.dropLast() + [$0]).joined(separator: " ") }
-            + Self.shortcuts.filter { $0.value == name }.keys.sorted()
+            + CommandHelp.shortcuts.filter { $0.value == name }.keys.sorted()
         if !aliases.isEmpty { result.append("Aliases: " + aliases.map { "`\($0)`" }.joined(separator: ", ")) }
-        let flags = command.flags.filter { !$0.isHidden }.sorted { $0.name < $1.name }.map(row)
-        if !flags.isEmpty { result.append(lines(["| Flag | Description |", "|---|---|"] + flags)) }
+        let examples: [String] = help.examples.flatMap(\.lines)
+        if !examples.isEmpty { result.append("```sh\n\(lines(examples))\n```") }
+        let groups: [HelpSection<Flag>] = help.flagSections
+        for group in groups {
+            if groups.count > 1 { result.append("**\(group.title)**") }
+            result.append(lines(["| Flag | Description |", "|---|---|"] + group.items.map(row)))
+        }
         return result + command.children.sorted { $0.name < $1.name }.flatMap { sections($0, path: path + [$0.name]) }
     }
 

@@ -4,7 +4,7 @@ import SwarmCore
 /// `swarmctl context …`.
 enum ContextVerbs {
     static let command = Command(
-        "context", "Manage contexts",
+        "context", "Manage this client's connections to swarms",
         children: [create, update, list, inspect, show, ContextStatusVerb.command, use, remove, export, importing]
             .map { $0.withoutDaemon() })
 

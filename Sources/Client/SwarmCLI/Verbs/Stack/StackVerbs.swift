@@ -6,7 +6,7 @@ import SwarmModel
 /// `swarmctl stack …`.
 enum StackVerbs {
     static let command = Command(
-        "stack", "Manage Swarm stacks",
+        "stack", "Deploy and manage applications from Compose files",
         children: [
             StackBaselineVerb.command, StackInit.command,
             config, deploy, diff, history, list, logs, plan, processes, remove, rollback, services,

@@ -6,7 +6,7 @@ package import SwarmModel
 /// `swarmctl swarm …`.
 enum SwarmVerbs {
     static let command = Command(
-        "swarm", "Manage Swarm",
+        "swarm", "Create, join, upgrade and back up a swarm",
         children: [
             SwarmBackup.backup, authority, SwarmFeatures.command, initialize, join, joinToken, leave,
             SwarmBackup.restore, unlock, unlockKey, update, SwarmUpgrade.command,

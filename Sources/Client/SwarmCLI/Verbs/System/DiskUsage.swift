@@ -5,11 +5,11 @@ package import SwarmCore
 /// `swarmctl system …`.
 extension SystemVerbs {
     static let command = Command(
-        "system", "Manage Docker",
+        "system", "Show disk usage and expiry dates, and free disk space",
         children: [diskUsage, events, ExpiriesVerb.command, info, prune, DialStdio.command, HostedOperation.command])
 
     static let diskUsage = Command(
-        "df", "Show docker disk usage",
+        "df", "Show the node's disk usage",
         flags: [
             Flag("format", ListFlags.format.kind, ListFlags.format.usage),
             Flag("verbose", short: "v", .bool, "Show detailed information on space usage"),

@@ -12,7 +12,7 @@ enum ObjectInspect {
     ]
 
     static let command = Command(
-        "inspect", "Return low-level information on Docker objects", usage: "[OPTIONS] NAME|ID [NAME|ID...]",
+        "inspect", "Show the details of any object as JSON", usage: "[OPTIONS] NAME|ID [NAME|ID...]",
         arguments: .atLeast(1),
         flags: [
             Inspection.formatFlag,

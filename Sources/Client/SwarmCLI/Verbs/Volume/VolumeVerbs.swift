@@ -5,7 +5,7 @@ import SwarmCore
 /// `swarmctl volume …`.
 enum VolumeVerbs {
     static let command = Command(
-        "volume", "Manage volumes",
+        "volume", "Manage volumes and their backups",
         children: [create, inspect, list, prune, remove, VolumeBackupsVerb.command, BackupTargetVerbs.command]
             + VolumeDataVerbs.commands)
 

@@ -5,20 +5,25 @@ enum FlagHelp {
     /// The narrowest column of text; below it the text starts on a line of its own.
     static let columnMin = 24
     static let indentOfNarrow = 16
+    /// A longer name gets a line of its own, so that it does not narrow the text of all the others.
+    static let headMax = 34
 
     static func text(_ flags: [Flag], columns: Int) -> String {
-        let shown = flags.filter { !$0.isHidden }.sorted { $0.name < $1.name }
-        let heads = shown.map { flag in
+        let heads = flags.map { flag in
             let name = (flag.short.map { "  -\($0), --" } ?? "      --") + flag.name
             return flag.kind.typeName.isEmpty ? name : name + " " + flag.kind.typeName
         }
-        let widest = heads.map(\.count).max() ?? 0
+        let widest = heads.map(\.count).filter { $0 <= headMax }.max() ?? headMax
         let column = widest + 3
         var text = ""
-        for (flag, head) in zip(shown, heads) {
+        for (flag, head) in zip(flags, heads) {
             let usage = flag.usage + (flag.defaultText.map { " (default \($0))" } ?? "")
-            let padding = String(repeating: " ", count: column - head.count)
-            text += head + padding + wrap(usage, indent: column, columns: columns) + "\n"
+            let wrapped: String = wrap(usage, indent: column, columns: columns)
+            let fits: Bool = head.count <= widest
+            let padding = String(repeating: " ", count: fits ? column - head.count : column)
+            // In a narrow terminal, the text already starts on the next line.
+            let gap: String = wrapped.hasPrefix("\n") ? "" : fits ? padding : "\n" + padding
+            text += "\(head)\(gap)\(wrapped)\n"
         }
         return text
     }
