@@ -1,4 +1,3 @@
-import SwarmCore
 import Testing
 
 @testable import SwarmCLI
@@ -56,8 +55,12 @@ import Testing
     @Test func `help shows each visible command and flag once`() {
         for page in pages {
             let lines: [Substring] = page.text.split(separator: "\n")
-            let flags: [String] = lines.compactMap { $0.prefixMatch(of: /  (?:-\w,|   ) --([\w-]+)/).map { "\($0.1)" } }
-            let commands: [String] = lines.compactMap { $0.prefixMatch(of: /  (\w[\w-]*)  /).map { "\($0.1)" } }
+            let flags: [String] = lines.compactMap { (line: Substring) -> String? in
+                line.prefixMatch(of: #/ {2}(?:-\w,| {3}) --([\w-]+)/#).map { String($0.1) }
+            }
+            let commands: [String] = lines.compactMap { (line: Substring) -> String? in
+                line.prefixMatch(of: #/ {2}(\w[\w-]*) {2}/#).map { String($0.1) }
+            }
             let visibleFlags: [String] = page.command.flags.filter { !$0.isHidden }.map(\.name)
             let visibleCommands: [String] = page.command.children.filter { !$0.isHidden }.map(\.name)
             #expect(flags.sorted() == visibleFlags.sorted(), "\(page.path)")
