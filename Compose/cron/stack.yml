@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # A job that runs every night. Deploying it starts no run.
 #
 #   swarmctl stack deploy --wait -c stack.yml cron

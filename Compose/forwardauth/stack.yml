@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # An application that only signed-in users reach. The edge asks oauth2-proxy about each request, and oauth2-proxy sends
 # strangers to your OpenID Connect provider. Register https://DOMAIN/oauth2/callback there as the redirect URL.
 #

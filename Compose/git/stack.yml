@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # A job that polls a git branch, and deploys each new commit as the stack STACK. Give the job's own stack another name.
 #
 #   STACK=shop GIT_URL=https://example.com/shop.git swarmctl stack deploy --wait -c stack.yml shop-git

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # An application that is built from this folder and served over HTTPS.
 name: hello
 

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # Central logs: VictoriaLogs keeps the lines of all tasks and the audit log, and vmauth gives each team its own stacks.
 #
 #   sh team.sh add ops --all

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # Three services with an Envoy proxy beside each task. See Sources/Documentation/mesh.md.
 #
 #   swarmctl stack deploy --wait -c stack.yml mesh

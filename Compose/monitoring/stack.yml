@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # Prometheus, Alertmanager and Grafana for a swarm. Start swarmd on every node with --metrics-addr 0.0.0.0:9323, then:
 #
 #   GRAFANA_PASSWORD=... ALERT_URL=https://example.com/hook swarmctl stack deploy -c stack.yml --wait monitoring

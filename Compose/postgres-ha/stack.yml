@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # PostgreSQL on three nodes, which survives the loss of one. Patroni chooses the primary, and keeps its lock in etcd.
 # See Sources/Documentation/databases.md. Install restic on the nodes, and keep a copy of the target's password.
 #

@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # PostgreSQL with nightly, verified backups. Install restic on the nodes, and keep a copy of the target's password.
 #
 #   swarmctl volume target add --password-file FILE offsite s3:https://HOST/BUCKET

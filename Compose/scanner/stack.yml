@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=./stack.schema.json
 # Trivy for a swarm: it judges each new image, and scans all running images every night.
 #
 #   (umask 077; head -c 24 /dev/urandom | base64 >token)

@@ -34,7 +34,8 @@ lacks_metric() { local page; page=$(metrics) && ! finds -E -e "$1" <<<"$page"; }
 finding='CVE-2026-1001 \(CRITICAL\) in openssl 3.0.1-1, fixed in 3.0.2-1'
 
 cluster up 3 --managers 2 >/dev/null
-diff -r "$root/Compose/scanner" "$(template scanner)" || fail "the template differs from its source"
+diff -r -x stack.schema.json "$root/Compose/scanner" "$(template scanner)" ||
+  fail "the template differs from its source"
 prepare_scanner
 import_debian 1 base:1 3.0.1-1
 build shop_old 3.0.1-1 >/dev/null

@@ -46,6 +46,10 @@ import Testing
         }
     }
 
+    @Test func `a viewer with a stack limit gets the schema of stack files`() async throws {
+        #expect(try await get("stack-schema", stacks: ["shop"])["properties"].names.contains("services"))
+    }
+
     @Test func `clients of the map share a round of calls`() async throws {
         async let answers = [get("connections"), get("connections", stacks: ["shop"])]
         #expect(try await answers.map { $0["SilentNodes"].ids } == [["n1", "n2"], ["n1", "n2"]])

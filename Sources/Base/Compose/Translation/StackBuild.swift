@@ -14,7 +14,7 @@ package struct StackBuild: Sendable, Equatable {
     package var secretFiles: [String: String] = [:]
     package var options = BuildOptions()
 
-    private static let supported: Set = [
+    static let supported: Set = [
         "context", "dockerfile", "dockerfile_inline", "args", "target", "labels", "no_cache", "pull", "network",
         "extra_hosts", "shm_size", "secrets", "x-swarmd-builder",
     ]

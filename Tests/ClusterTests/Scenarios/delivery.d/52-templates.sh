@@ -12,7 +12,12 @@ mv "$work/stack.yml" "$work/www"
 refused 'www: .*Nothing was written' init "$work" web
 is "the directory after two refusals" "www mine" "$(ls "$work") $(cat "$work/www")"
 web=$(umask 077 && template web)
-diff -r "$root/Compose/hello" "$web" || fail "the template differs from its source"
+diff -r -x stack.schema.json "$root/Compose/hello" "$web" || fail "the template differs from its source"
+SWARM_HOST="unix://$CLUSTER_DIR/absent.sock" "$SWARM_BIN/swarmctl" stack schema | cmp - "$web/stack.schema.json" ||
+  fail "stack schema prints another schema than stack init writes"
+mkdir "$work/own" && echo mine >"$work/own/stack.schema.json"
+init "$work/own" cron 2>&1 | finds 'Kept the existing stack.schema.json' || fail "the existing schema is not reported"
+is "the existing schema" mine "$(cat "$work/own/stack.schema.json")"
 is "the modes" "644 755 755" "$(stat -c %a "$web"/{Dockerfile,www,www/cgi-bin/index.cgi} | xargs)"
 
 echo "-- cron"

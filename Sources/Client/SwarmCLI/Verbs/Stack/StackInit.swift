@@ -1,3 +1,4 @@
+import Compose
 import Glibc
 import SwarmCore
 
@@ -16,11 +17,18 @@ enum StackInit {
             let names: String = StackTemplate.all.map(\.name).joined(separator: ", ")
             throw CommandFailure("there is no template \"\(name.printable)\". Choose one of \(names).")
         }
-        let files: [String: String] = template.files(among: invocation.templateFiles())
+        var files: [String: String] = template.files(among: invocation.templateFiles())
+        // The template works without the schema, so an existing one is no reason to refuse.
+        let hasSchema: Bool = LocalFile.isPlain(StackSchema.fileName) != nil
+        if !hasSchema { files[StackSchema.fileName] = StackSchema.text }
         do throws(SwarmError) {
             try create(files)
         } catch {
             throw CommandFailure("cannot write the template \(name): \(error.message). Nothing was written.")
+        }
+        if hasSchema {
+            console.complain(
+                "Kept the existing \(StackSchema.fileName). `swarmctl stack schema` prints the current one.")
         }
         let created: [String] = files.keys.sorted().map { "Created " + $0 }
         console.write((created + ["", "Next:"] + template.nextCommands.map { "  " + $0 }).printableLines)

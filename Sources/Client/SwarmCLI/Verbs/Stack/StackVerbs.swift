@@ -8,7 +8,7 @@ enum StackVerbs {
     static let command = Command(
         "stack", "Deploy and manage applications from Compose files",
         children: [
-            StackBaselineVerb.command, StackInit.command,
+            StackBaselineVerb.command, StackInit.command, StackSchemaVerb.command,
             config, deploy, diff, history, list, logs, plan, processes, remove, rollback, services,
         ])
 

@@ -1,0 +1,1 @@
+../Base/ComposeTests/SchemaValidator.swift
