@@ -14,6 +14,12 @@ package struct Project: Sendable {
     var buildSecretKeys: Set<String> = []
     /// The variables that the files read, by name.
     package var askedVariables: [String: VariableUse] = [:]
+    /// The variables whose values were used, also in files of variables.
+    var usedVariables: Set<String> = []
+    /// The paths of the stack files and files of variables that were read.
+    var pathsRead: Set<String> = []
+    /// The paths of the files of variables among them.
+    var variableFiles: Set<String> = []
 
     /// What the specification calls the stack's name among a file's variables.
     package static let nameVariable = "COMPOSE_PROJECT_NAME"

@@ -35,6 +35,9 @@ END
 BEGIN("code-editor.js")
 #embed "Page/code-editor.js"
 END
+BEGIN("code-mirror.js")
+#embed "Page/code-mirror.js"
+END
 BEGIN("command.js")
 #embed "Page/command.js"
 END
@@ -73,6 +76,9 @@ BEGIN("disks-view.js")
 END
 BEGIN("dom.js")
 #embed "Page/dom.js"
+END
+BEGIN("draft-storage.js")
+#embed "Page/draft-storage.js"
 END
 BEGIN("event-text.js")
 #embed "Page/event-text.js"
@@ -358,6 +364,9 @@ BEGIN("volumes-view.js")
 END
 BEGIN("volumes.js")
 #embed "Page/volumes.js"
+END
+BEGIN("yaml-completion.js")
+#embed "Page/yaml-completion.js"
 END
 {NULL, NULL}};
 

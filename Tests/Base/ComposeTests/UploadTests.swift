@@ -43,6 +43,36 @@ import Testing
         #expect(files.secretFiles(of: project) == [".env", ".env.live", "db.env", "keys/a"])
     }
 
+    @Test func `files and variables without an effect are named`() throws {
+        let text = "    env_file: settings\n    command: $A\ninclude: [more.yml]\nconfigs: {page: {file: page}}"
+        let (project, files) = try read(
+            Self.web + text,
+            [
+                "settings": "X=$B\nC\nLEVEL=info", ".env": "Y=$D", "more.yml": "secrets: {key: {file: key}}",
+                "key": "1", "page": "2", "notes": "3", "compose.override.yaml": "",
+            ])
+        let use = UploadUse(of: files, by: project)
+        let warnings = use.warnings(variables: ["A", "B", "C", "D", "LEVEL"])
+        #expect(
+            warnings.map { $0.prefix { $0 != ":" } } == [
+                "the variable LEVEL is not used", "the file compose.override.yaml is not merged",
+                "the file notes is not used",
+            ])
+        #expect(use.plainFiles == ["stack.yml", "more.yml", "page"])
+        #expect(use.secretFiles == [".env", "settings", "key"])
+    }
+
+    @Test func `a build uses its context and its arguments, but no override file`() throws {
+        var (project, files) = try read(
+            Self.web + "    build: {context: ., args: [TAG]}",
+            ["Dockerfile": "", "src/a": "", "db.env": "", "docker-compose.override.yml": ""])
+        var use = UploadUse(of: files, by: project)
+        use.add(project.takeBuilds(stack: "shop", from: files).builds)
+        let warnings = use.warnings(variables: ["TAG"])
+        #expect(warnings.count == 1 && warnings[0].hasPrefix("the file docker-compose.override.yml is not merged"))
+        #expect(use.plainFiles.contains("src/a") && !use.plainFiles.contains("db.env"))
+    }
+
     @Test func `pruning spares stored sources, and external objects that have the stack's label`() throws {
         let text = "    secrets: [shop_key]\n    networks: [shop_net]\nsecrets: {shop_key: {external: true}}\n"
         let (project, files) = try read(Self.web + text + "networks: {shop_net: {external: true}}")

@@ -50,6 +50,16 @@ import Testing
         #expect(await ask("/", method: .POST).status == .methodNotAllowed)
     }
 
+    @Test func `the editor's library is whole or empty, and only its two files are served`() async throws {
+        let folder = FileManager.default.temporaryDirectory.path + "/codemirror-\(UInt64.random(in: 0...UInt64.max))"
+        try FileManager.default.createDirectory(atPath: folder + "/lib", withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        try "1".write(toFile: folder + "/lib/codemirror.js", atomically: false, encoding: .utf8)
+        #expect(EditorLibrary.files(in: folder) == ["codemirror.js": "", "codemirror.css": ""])
+        #expect(await ask("/codemirror.js").headers["content-type"] == ["text/javascript; charset=utf-8"])
+        #expect(await ask("/codemirror/lib/codemirror.js").status == .accepted)
+    }
+
     @Test func `answers of the API are neither cached nor run`() async {
         let answer = await ask("/../app.js")
         #expect(answer.status == .accepted && answer.headers["cache-control"] == ["no-store"])

@@ -143,6 +143,7 @@ extension StackLoader {
                     ? VariableFile.warnings(reading.problems, path: path, prefix: "line skipped: ")
                     : VariableFile.errors(reading.problems, path: path))
             findings.add(VariableFile.warnings(reading.warnings, path: path))
+            usedVariables.formUnion(reading.used)
             for case (let name, let value?) in reading.entries where given[name] == nil {
                 (context.variables[name], context.origins[name]) = (value, path)
             }
@@ -181,10 +182,10 @@ extension StackLoader {
         askedVariables.merge([name: use], uniquingKeysWith: VariableUse.merged)
     }
 
-    /// Records which of these variables came from a `.env` file.
+    /// Records that these variables were used, and which of them came from a `.env` file.
     mutating func noteUse(of names: some Sequence<String>, _ context: FileContext) {
-        guard !context.origins.isEmpty else { return }
         for name in names {
+            usedVariables.insert(name)
             if let path = context.origins[name] { usedFromFiles[path, default: []].insert(name) }
         }
     }
@@ -281,8 +282,7 @@ extension StackLoader {
         service["environment"] = Value(.map(merged), at: position)
     }
 
-    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry]
-    {
+    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry] {
         guard let name = file.string ?? file["path"]?.string else { return [] }
         let full = FilePath.resolve(name, from: context.directory, home: options.home)
         if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }

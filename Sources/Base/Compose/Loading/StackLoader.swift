@@ -23,6 +23,7 @@ package struct StackLoader {
     /// The variables that were used, by the path of the `.env` file that they came from.
     var usedFromFiles: [String: Set<String>] = [:]
     var askedVariables: [String: VariableUse] = [:]
+    var usedVariables: Set<String> = []
     /// What the files name, section by section, usable or not; nil once a file could not be read, whose names nobody
     /// knows.
     var names: [String: Set<String>]? = [:]
@@ -97,7 +98,9 @@ package struct StackLoader {
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
             warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
-            buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables)
+            buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables,
+            usedVariables: loader.usedVariables, pathsRead: loader.pathsRead,
+            variableFiles: Set(loader.variableFileBytes.keys))
     }
 
     private var notices: [String] {

@@ -73,6 +73,7 @@ struct HostedOperation {
         let intent: StackIntent = try await intent(inner)
         let mounts: MountReport = await intent.mounts(inner.client)
         for warning in mounts.warnings { inner.console.complain(warning) }
+        for warning in order.source == nil ? [] : UploadCheck(input).unused { inner.console.complain(warning) }
         if case .unavailable(let reason) = intent.rehearsal {
             inner.console.complain("The plan was not rehearsed: \(reason)")
         }

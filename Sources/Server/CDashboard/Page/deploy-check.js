@@ -47,7 +47,7 @@ export class Check {
   }
 
   async #run() {
-    const [draft, signal] = [this.#draft, this.#signal];
+    const [draft, signal, edits] = [this.#draft, this.#signal, this.#edits];
     let answer;
     try {
       answer = this.#isReady ? await post(`${stackPath(draft.name)}/check`, draft.source(), { signal }) : {};
@@ -55,6 +55,8 @@ export class Check {
     } catch (error) {
       this.#failure = error;
     }
+    // An older answer may be about other files.
+    if (answer?.PlainFiles && edits === this.#edits) draft.classify(answer.PlainFiles, answer.SecretFiles);
     // The variables' fields stay while the file is unreadable.
     this.result = { ...this.result, Diagnostics: [], Missing: [], ...answer };
     if (![0, 503].includes(this.#failure?.status)) return;

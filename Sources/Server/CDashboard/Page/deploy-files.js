@@ -1,6 +1,6 @@
 // The files of a draft: their editor, uploads and templates.
 import { get } from "./api.js";
-import { codeEditor } from "./code-editor.js";
+import { fileEditor } from "./code-mirror.js";
 import { swarmctl } from "./command.js";
 import { button, card, notice, select } from "./components.js";
 import { verbatim } from "./content.js";
@@ -12,35 +12,42 @@ import { uploadButton } from "./upload.js";
 
 /** @typedef {import("./stack-draft.js").Draft} Draft */
 
-/** @param {Draft} draft @param {AbortSignal} signal @param {() => void} onDone */
-async function chooseTemplate(draft, signal, onDone) {
+/**
+ * @param {Draft} draft
+ * @param {AbortSignal} signal
+ * @param {() => void} onDone
+ * @param {string} [wanted] This template is used without a question, unless it would replace something.
+ */
+async function chooseTemplate(draft, signal, onDone, wanted) {
   /** @type {any[] | undefined} */
   const templates = await get("/swarmd/stack-templates", { signal }).catch((error) => {
     if (!signal.aborted) toast("bad", `Cannot load the templates: ${error.message}`);
   });
   if (!templates || document.querySelector("dialog[open]")) return;
+  const use = (/** @type {any} */ name) => {
+    draft.useTemplate(templates.find(({ Name }) => Name === name));
+    onDone();
+  };
+  const chosen = templates.findIndex(({ Name }) => Name === wanted);
+  const replaces = [...draft.files.values()].some((data) => data !== "");
+  if (chosen >= 0 && !replaces) return use(wanted);
   confirmAction({
     title: "Start from a template",
     label: "Use template",
     body: [
+      wanted && chosen < 0 && notice("warn", `There is no template ${wanted}.`),
       templates.map(({ Name, Summary }, index) => h("label.template",
-        h("input", { type: "radio", name: "template", value: Name, checked: index === 0 }),
+        h("input", { type: "radio", name: "template", value: Name, checked: index === Math.max(chosen, 0) }),
         h("span", h("strong", Name), h("p.muted", Summary)))),
-      [...draft.files.values()].some(Boolean) && notice("warn", "The template replaces the files in the editor."),
+      replaces && notice("warn", "The template replaces the files in the editor."),
     ],
     command: (form) => swarmctl("stack", "init", form.get("template")),
-    async run(form) {
-      const { Stack, Build, Files } = templates.find(({ Name }) => Name === form.get("template"));
-      draft.files = new Map([[mainFile, ""], ...Object.entries(Files)]);
-      draft.name ||= Stack;
-      draft.options.Build = Build;
-      onDone();
-    },
+    run: async (form) => use(form.get("template")),
   });
 }
 
 /** @param {Draft} draft @param {string} old Empty for a new file. @param {(path: string) => void} onDone */
-function askForPath({ files }, old, onDone) {
+function askForPath({ files, plainFiles }, old, onDone) {
   const props = { ...verbatim, name: "path", value: old, required: true, placeholder: "conf/nginx.conf" };
   confirmAction({
     title: old ? `Rename ${old}` : "New file",
@@ -52,6 +59,7 @@ function askForPath({ files }, old, onDone) {
         throw Object.assign(new Error("This one is empty or taken."), { heading: "Choose another path" });
       }
       files.set(path, files.get(old) ?? "").delete(old);
+      plainFiles.delete(path);
       onDone(path);
     },
   });
@@ -60,10 +68,10 @@ function askForPath({ files }, old, onDone) {
 /**
  * @param {Draft} draft
  * @param {import("./deploy-check.js").Check} check
- * @param {{signal: AbortSignal, refresh: () => void, onEdit: () => void}} page
+ * @param {{signal: AbortSignal, refresh: () => void, onEdit: () => void, template?: string}} page
  * @returns {() => HTMLElement}
  */
-export function filesCard(draft, check, { signal, refresh, onEdit }) {
+export function filesCard(draft, check, { signal, refresh, onEdit, template }) {
   let path = mainFile;
   /** @type {import("./code-editor.js").Editor} */
   let editor;
@@ -72,10 +80,10 @@ export function filesCard(draft, check, { signal, refresh, onEdit }) {
     const isHidden = draft.files.get(path) === null;
     const hint = isHidden ? "This file is stored like a secret, and never shown. Type here to replace all of it."
       : path === mainFile ? "Paste a Compose file, upload one, or start from a template." : "";
-    editor = codeEditor(path, draft.files.get(path) ?? "", (data) => {
+    editor = fileEditor(path, draft.files.get(path) ?? "", (data) => {
       draft.files.set(path, isHidden ? data || null : data);
       onEdit();
-    }, hint);
+    }, hint, path === mainFile);
   };
   const show = (/** @type {string} */ next) => {
     if (next !== path) open(next);
@@ -99,6 +107,7 @@ export function filesCard(draft, check, { signal, refresh, onEdit }) {
   const small = (/** @type {string} */ key, /** @type {() => any} */ onclick) =>
     button(key, { key, small: true, onclick });
   open();
+  if (template) chooseTemplate(draft, signal, changed, template);
   return () => {
     editor.mark(check.result.Diagnostics.filter(({ File, Line }) => File === path && Line)
       .map(({ Line, Severity }) => [Line, Severity === "error" ? "bad" : "warn"]));

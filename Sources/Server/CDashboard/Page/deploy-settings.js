@@ -53,7 +53,8 @@ export function variablesCard(draft, named, onEdit) {
 }
 
 /** @param {Draft} draft @param {boolean | undefined} hasBuilds @param {() => void} onEdit */
-export function optionsCard({ options, registry }, hasBuilds, onEdit) {
+export function optionsCard(draft, hasBuilds, onEdit) {
+  const { options, registry } = draft;
   const option = (/** @type {"Build" | "Prune"} */ key, /** @type {string} */ label) => {
     const onchange = (/** @type {any} */ event) => {
       options[key] = event.target.checked;
@@ -62,7 +63,11 @@ export function optionsCard({ options, registry }, hasBuilds, onEdit) {
     return h("label.choice", { key }, h("input", { type: "checkbox", checked: options[key], onchange }), label);
   };
   const login = (/** @type {string} */ key, props = {}) => h("label.field", key, h("input", {
-    ...verbatim, ...props, value: registry[key], oninput: (event) => (registry[key] = event.target.value),
+    ...verbatim, ...props, value: registry[key],
+    oninput(/** @type {any} */ event) {
+      registry[key] = event.target.value;
+      draft.save();
+    },
   }));
   return card({ title: "Options", name: "options" },
     (hasBuilds || options.Build) && option("Build", "Build the images first"),

@@ -1,4 +1,5 @@
 // Deploys a new stack, or edits the files of the one that the address names.
+import { loadEditor } from "./code-mirror.js";
 import { button, card, errorState, loading, notice, pageHeader } from "./components.js";
 import { verbatim } from "./content.js";
 import { Check } from "./deploy-check.js";
@@ -13,6 +14,8 @@ import { Draft, mainFile } from "./stack-draft.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
+const lostShownMax = 30;
+
 /** @param {Draft} draft @returns {Child} */
 function originNotice({ stored }) {
   if (stored.Base && !(mainFile in stored.Files)) {
@@ -21,6 +24,15 @@ function originNotice({ stored }) {
   }
   return stored.IsOutdated && notice("warn", "This file is older than the stack's last deployment. ",
     "Deploying it may undo those changes: the plan shows them.");
+}
+
+/** @param {Draft} draft @returns {Child} */
+function resumptionNotice(draft) {
+  const lost = draft.lost();
+  return notice(lost.length ? "warn" : "info", "This is the draft that you left in this tab.",
+    lost.length > 0 && h("p", "The browser does not store what may be secret. Enter or add these again: ",
+      h("strong", lost.slice(0, lostShownMax).join(", ")),
+      lost.length > lostShownMax && ` and ${lost.length - lostShownMax} more`, "."));
 }
 
 /** @param {Draft} draft @param {() => void} onEdit @returns {HTMLElement} */
@@ -40,17 +52,19 @@ function nameField(draft, onEdit) {
 
 /**
  * @param {Draft} draft
- * @param {{isNew: boolean, signal: AbortSignal, refresh: () => void, reopen: () => Promise<void>}} page
+ * @param {{isNew: boolean, signal: AbortSignal, refresh: () => void, reopen: () => Promise<void>,
+ *   template?: string}} page
  * @returns {() => Child}
  */
-function draftForm(draft, { isNew, signal, refresh, reopen }) {
+function draftForm(draft, { isNew, signal, refresh, reopen, template }) {
   const check = new Check(draft, signal, refresh);
   const onEdit = () => {
     draft.isEdited = true;
+    draft.save();
     check.request();
     refresh();
   };
-  const files = filesCard(draft, check, { signal, refresh, onEdit });
+  const files = filesCard(draft, check, { signal, refresh, onEdit, template });
   const onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     review(draft, onEdit);
@@ -66,7 +80,8 @@ function draftForm(draft, { isNew, signal, refresh, reopen }) {
   const isResumed = draft.isEdited || draft.operation;
   check.request(0);
   return () => h("form.deploy", { onsubmit },
-    isResumed && notice("info", "This is the draft that you left in this tab."),
+    isResumed && resumptionNotice(draft),
+    draft.storageProblem && notice("warn", `A reload would lose this draft, because ${draft.storageProblem}.`),
     isNew ? nameField(draft, onEdit) : originNotice(draft),
     h("div.deploy-columns", files(), h("div.deploy",
       variablesCard(draft, check.result.Variables, onEdit), optionsCard(draft, check.result.HasBuilds, onEdit),
@@ -85,9 +100,12 @@ export function mount(_root, view) {
     [pageHeader({ title, crumbs, subtitle: "No service changes until you confirm the plan" }), content()]);
   const reopen = async () => {
     try {
-      const draft = await Draft.open(stack);
+      const [draft] = await Promise.all([Draft.open(stack), loadEditor()]);
+      if (view.signal.aborted) return;
+      const template = view.query.get("template") ?? undefined;
+      if (template) view.setQuery({ template: null });
       if (session.caller?.Stacks?.length === 1) draft.name ||= session.caller.Stacks[0];
-      content = draftForm(draft, { isNew: !stack, signal: view.signal, refresh, reopen });
+      content = draftForm(draft, { isNew: !stack, signal: view.signal, refresh, reopen, template });
     } catch (error) {
       content = () => card({}, errorState("Cannot load the stack's files", error, reopen));
     }

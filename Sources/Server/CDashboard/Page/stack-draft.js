@@ -1,7 +1,8 @@
-// What the user has entered on the deploy page. It can hold passwords, so it is kept in memory only.
-import { get } from "./api.js";
+// What the user has entered on the deploy page. It can hold passwords, so all of it is kept in memory only.
+import { get, sleep } from "./api.js";
 import { fromBlob, sizeOf } from "./content.js";
 import { toast } from "./dialogs.js";
+import { draftKey, drafts, readDraft, writeDraft } from "./draft-storage.js";
 import { session } from "./session.js";
 import { stackPath } from "./stack-plan.js";
 
@@ -10,12 +11,8 @@ export const mainFile = "stack.yml";
 const fileBytesMax = 4 << 20;
 /** What fits a request of 24 MiB in base 64. */
 const uploadMax = { files: 1000, bytes: 17 << 20 };
+const pollMilliseconds = 1000;
 const mainNames = [mainFile, "stack.yaml", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
-
-/** @type {Map<string, Draft>} */
-const drafts = new Map();
-/** @param {string} stack Empty for a new one. */
-const keyOf = (stack) => JSON.stringify([session.caller, stack]);
 
 addEventListener("beforeunload", (event) => {
   if (session.caller && [...drafts.values()].some((draft) => draft.isEdited)) event.preventDefault();
@@ -27,6 +24,14 @@ export class Draft {
   /** The ID of the deployment that it was last sent to. */
   operation = "";
   registry = { Server: "", Username: "", Password: "" };
+  /** The files that are known to hold no secrets. Only these reach the browser's storage. */
+  plainFiles = new Set([mainFile]);
+  /** Why the browser has not stored it. */
+  storageProblem = "";
+  /** The stack name that a template has suggested. */
+  #suggestedName = "";
+  /** @type {["file" | "variable" | "login", string, unknown][]} What a reload has lost, and the value in its place. */
+  #lost = [];
 
   /** @param {string} name @param {any} [stored] The stack's source on the manager. */
   constructor(name, stored = { Base: "", Files: {}, Variables: {} }) {
@@ -41,9 +46,10 @@ export class Draft {
 
   /** The draft that the user left unfinished, or the stored source. @param {string} stack Empty for a new one. */
   static async open(stack) {
-    const key = keyOf(stack);
+    const key = draftKey(stack);
     const stored = stack ? await get(`${stackPath(stack)}/source`) : undefined;
-    const old = drafts.get(key);
+    const old = drafts.get(key) ?? Draft.#restore(readDraft(key), stored);
+    if (old) drafts.set(key, old);
     if (old?.operation) {
       const [report, sent] = await Promise.all([stackPath(stack), `/swarmd/operations/${old.operation}`]
         .map((path) => get(path).catch(() => undefined)));
@@ -52,18 +58,111 @@ export class Draft {
       if (isOwn && !stored.IsOutdated && !old.differences(stored).length) old.stored = stored;
       if (sent?.State !== "succeeded") return old;
     }
-    if (!old?.isEdited) drafts.set(key, new Draft(stack, stored));
+    if (!old?.isEdited) {
+      old?.discard();
+      drafts.set(key, new Draft(stack, stored));
+    }
     return /** @type {Draft} */ (drafts.get(key));
   }
 
-  discard() {
-    for (const [key, draft] of drafts) if (draft === this) drafts.delete(key);
+  /**
+   * @param {any} saved As `save` wrote it.
+   * @param {any} [stored] The stack's source on the manager now.
+   * @returns {Draft | undefined}
+   */
+  static #restore(saved, stored) {
+    if (!saved) return undefined;
+    // With the base that it began from, a draft conflicts with a deployment that came in between.
+    const draft = new Draft(saved.name, stored?.Base === saved.stored.Base ? stored : saved.stored);
+    Object.assign(draft, { isEdited: saved.isEdited, operation: saved.operation, options: saved.options });
+    [draft.files, draft.variables] = [new Map(saved.files), new Map(saved.variables)];
+    draft.plainFiles = new Set([mainFile, ...draft.files.keys()].filter((path) => draft.files.get(path) !== null));
+    const lost = saved.lost;
+    for (const path of saved.omittedFiles) {
+      if (Object.hasOwn(stored?.Files ?? {}, path)) draft.files.set(path, stored.Files[path]);
+      else if (!lost.some((/** @type {string[]} */ one) => one[0] === "file" && one[1] === path)) {
+        lost.push(["file", path]);
+      }
+    }
+    for (const [kind, name] of lost) {
+      if (kind === "variable" && Object.hasOwn(draft.stored.Variables, name)) draft.variables.set(name, null);
+      draft.#lost.push([kind, name, draft.#valueOf(kind, name)]);
+    }
+    return draft;
   }
 
-  /** Keeps the draft under its stack's name, in case the deployment fails. @param {string} operation */
-  markSent(operation) {
+  /** @param {string} kind @param {string} name */
+  #valueOf(kind, name) {
+    return kind === "login" ? this.registry.Password : (kind === "file" ? this.files : this.variables).get(name);
+  }
+
+  get #stillLost() {
+    return this.#lost.filter(([kind, name, value]) => this.#valueOf(kind, name) === value);
+  }
+
+  /** @returns {string[]} What a reload has lost, and the user has not entered again. */
+  lost() {
+    return this.#stillLost.map(([kind, name]) => (kind === "login" ? "the registry login" : `the ${kind} ${name}`));
+  }
+
+  /** Stores it in the browser. Of variables, logins and files that may be secret, only the names are stored. */
+  save() {
+    const key = [...drafts].find(([, draft]) => draft === this)?.[0];
+    if (!key || !(this.isEdited || this.operation)) return;
+    const { name, isEdited, operation, options, stored } = this;
+    const isKept = (/** @type {string} */ path) => this.files.get(path) === null || this.plainFiles.has(path);
+    const omittedFiles = [...this.files.keys()].filter((path) => !isKept(path));
+    const lost = [
+      ...this.#stillLost.map(([kind, name]) => [kind, name]),
+      ...omittedFiles.filter((path) => this.files.get(path) !== stored.Files[path]).map((path) => ["file", path]),
+      ...[...this.variables].filter(([, value]) => value).map(([name]) => ["variable", name]),
+      ...(Object.values(this.registry).some(Boolean) ? [["login", ""]] : []),
+    ];
+    this.storageProblem = writeDraft(key, {
+      name, isEdited, operation, options, omittedFiles,
+      stored: { ...stored, Files: Object.fromEntries(Object.keys(stored.Files).map((path) => [path, null])) },
+      files: [...this.files].filter(([path]) => isKept(path)),
+      variables: [...this.variables].filter(([, value]) => !value),
+      lost: [...new Map(lost.map((one) => [String(one), one])).values()],
+    });
+  }
+
+  /** Takes what the manager's check has found out about the files. @param {string[]} plain @param {string[]} secret */
+  classify(plain, secret) {
+    for (const path of plain) this.plainFiles.add(path);
+    for (const path of secret) if (path !== mainFile) this.plainFiles.delete(path);
+    this.save();
+  }
+
+  discard() {
+    for (const [key, draft] of drafts) {
+      if (draft !== this) continue;
+      drafts.delete(key);
+      writeDraft(key, undefined);
+    }
+  }
+
+  /** Keeps the draft under its stack's name until the deployment has succeeded. @param {string} operation */
+  async markSent(operation) {
     this.discard();
-    drafts.set(keyOf(this.name), Object.assign(this, { operation, isEdited: false }));
+    drafts.set(draftKey(this.name), Object.assign(this, { operation, isEdited: false }));
+    this.#lost = [];
+    this.save();
+    for (let state = "running"; state === "running" && session.caller;) {
+      await sleep(pollMilliseconds);
+      state = (await get(`/swarmd/operations/${operation}`).catch(() => undefined))?.State;
+      if (state === "succeeded" && this.operation === operation && !this.isEdited) this.discard();
+    }
+  }
+
+  /** @param {{Stack: string, Build: boolean, Files: Record<string, string>}} template */
+  useTemplate({ Stack, Build, Files }) {
+    this.files = new Map([[mainFile, ""], ...Object.entries(Files)]);
+    // A template is public, but its files of variables are there to be filled in.
+    this.plainFiles = new Set([...this.files.keys()].filter((path) => !/\.env\b/.test(path)));
+    this.#lost = [];
+    this.options.Build = Build;
+    if (!this.name || (this.name === this.#suggestedName && !this.stored.Base)) this.name = this.#suggestedName = Stack;
   }
 
   /** Goes on from someone else's deployment, and keeps its hidden values. @param {any} stored */
@@ -106,6 +205,7 @@ export class Draft {
       : usual.find((name) => paths.includes(name)) ?? (isEmpty && yaml.length === 1 && yaml[0]);
     const contents = await Promise.all(files.map(([, blob]) => fromBlob(blob)));
     paths.forEach((path, index) => this.files.set(path === main ? mainFile : path, contents[index]));
+    for (const path of paths) if (path !== mainFile) this.plainFiles.delete(path);
     if (main && !isEmpty) toast("info", `The uploaded ${main} has replaced the stack file in the editor`);
   }
 

@@ -33,6 +33,15 @@
     lock_timeout: 600
   when: swarmd_package_file is changed
 
+# The daemon reads these files when it starts, and works without them.
+- name: Install the dashboard's editor
+  ansible.builtin.apt:
+    name: libjs-codemirror
+    install_recommends: false
+    lock_timeout: 600
+  when: swarmd_package_file is changed and not ansible_check_mode
+  ignore_errors: true
+
 # An upgrade restarts the daemon. One host at a time keeps the managers' quorum.
 - name: Install the package
   ansible.builtin.apt:

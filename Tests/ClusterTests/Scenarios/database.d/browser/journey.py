@@ -9,7 +9,7 @@ import time
 
 from chromium import ENTER, ESCAPE, wait
 from harness import MARKUP, browser, check_page, ctl, sign_in
-from keyboard import DOWN, edit, fill, press, reach, replace, value
+from keyboard import AROUND, DOWN, edit, fill, press, reach, replace, value
 
 FILE = "stack.yml"
 NOTE = f"{MARKUP} a=$b\nzwölf"
@@ -71,8 +71,8 @@ def step_template() -> None:
     fill("PASSWORD_SECRET", "ledger_password")
     # Debian's image, no wait after an update, and no scheduled backup between the steps.
     replace(FILE, ":17", ":debian")
-    edit(FILE, "environment:", "\n      POSTGRES_HOST_AUTH_METHOD: trust")
-    edit(FILE, "deploy:", "\n      update_config: {monitor: 1ms}")
+    edit(FILE, "environment:", "\nPOSTGRES_HOST_AUTH_METHOD: trust")
+    edit(FILE, "deploy:", "\nupdate_config: {monitor: 1ms}")
     for _ in "backup", "verification":
         replace(FILE, '* * *"', '29 2 *"')
 
@@ -82,7 +82,7 @@ def step_error_at_its_line() -> None:
     browser.see(".diagnostics .notice.bad", f"{FILE}:{line}:")
     browser.see(f".code-mark.bad[data-line='{line}']")
     press(f"Go to line {line}")
-    rest = browser.run("return document.activeElement.value.slice(document.activeElement.selectionEnd)")
+    rest = browser.run(AROUND)[1]
     assert rest.startswith("<b class=injected>"), rest
     check_page()
     replace(FILE, "<b class=injected>", "1m")
@@ -123,7 +123,7 @@ def step_change_and_conflict() -> None:
     press("ledger", "Edit")
     reach("BACKUP_TARGET")
     assert value() == "", "a stored value is shown"
-    edit(FILE, "environment:", "\n      NOTE: ${NOTE}")
+    edit(FILE, "environment:", "\nNOTE: ${NOTE}")
     fill("NOTE", NOTE)
     press("ledger")
     browser.see("[data-card=history]")
@@ -131,7 +131,7 @@ def step_change_and_conflict() -> None:
     first = open_tab()
     sign_in("operator", "--stack=ledger")
     press("Stacks", "ledger", "Edit")
-    edit(FILE, "labels:", "\n        owner: <b class=injected>")
+    edit(FILE, "labels:", "\nowner: <b class=injected>")
     press("Review the plan", "Deploy")
     see_result("Deployment succeeded")
     browser.command("/window", {"handle": first})

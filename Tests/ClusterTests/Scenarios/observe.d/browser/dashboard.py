@@ -11,6 +11,7 @@ from pathlib import Path
 
 import cluster_pages
 from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
+from editor import check_editor
 from harness import HERE, MARKUP, ROOT, SITE, browser, check_page, cluster, ctl, go, running_task, sign_in, token
 from settings import check_settings
 
@@ -409,6 +410,10 @@ def test_autoscaling():
     go("#/events", "events")
     browser.see("[data-card=events] tr", "busyAutoscaled")
     ctl("service", "rm", "busy")
+
+
+def test_editor():
+    check_editor()
 
 
 def test_access():

@@ -1,0 +1,71 @@
+import BuildPlanning
+import SwarmCore
+
+/// Which of the uploaded files and variables a project uses. Files have their relative paths.
+package struct UploadUse {
+    private static let namedMax: Int = 10
+
+    /// The files that hold variables or the content of secrets.
+    package let secretFiles: Set<String>
+    private let uploaded: Set<String>
+    /// The files that the stack's files name.
+    private let named: Set<String>
+    private var built: Set<String> = []
+    private var usedVariables: Set<String>
+
+    /// The files that are known to be stack files, configs or part of a build, and nothing else.
+    package var plainFiles: Set<String> { named.union(built).subtracting(secretFiles) }
+
+    package init(of upload: UploadedFiles, by project: Project) {
+        let objects = ["configs", "secrets"].flatMap { project.document[$0]?.entries ?? [] }
+        let paths: Set<String> = project.pathsRead.union(objects.compactMap { $0.value["file"]?.string })
+        uploaded = Set(upload.files.keys)
+        named = uploaded.intersection(paths.map(UploadedFiles.name))
+        secretFiles = Set(upload.secretFiles(of: project) + project.variableFiles.map(UploadedFiles.name))
+        usedVariables = project.usedVariables.union(project.askedVariables.keys)
+        for service in project.document["services"]?.entries ?? [] {
+            let arguments = service.value["build"]?["args"]?.entries ?? []
+            usedVariables.formUnion(arguments.filter { $0.value.isNull }.map(\.key))
+        }
+    }
+
+    package mutating func add(_ builds: [StackBuild]) {
+        for build in builds {
+            let (folder, dockerfile): (String, String) = (
+                UploadedFiles.name(of: build.context), build.options.dockerfile
+            )
+            let path: String = UploadedFiles.name(
+                of: dockerfile.hasPrefix("/") ? dockerfile : build.context + "/" + dockerfile)
+            built.formUnion(
+                uploaded.filter {
+                    folder.isEmpty || $0.hasPrefix(folder + "/") || $0 == path || $0 == path + ".dockerignore"
+                })
+        }
+    }
+
+    /// Names what has no effect. This is reliable only for a project without errors.
+    package func warnings(variables: Set<String>) -> [String] {
+        let unnamed: Set<String> = uploaded.subtracting(named)
+        let overrides: Set<String> = unnamed.filter { $0.hasSuffix(".override.yml") || $0.hasSuffix(".override.yaml") }
+        return [
+            Self.warning(
+                "variable", variables.subtracting(usedVariables).subtracting([Project.nameVariable]),
+                "not used: a variable only fills ${NAME} in the files. To pass it to a service, add its name to the "
+                    + "service's environment"),
+            Self.warning(
+                "file", overrides,
+                "not merged: only stack.yml and the files that it names are read. Move the settings into stack.yml"),
+            Self.warning(
+                "file", unnamed.subtracting(overrides).subtracting(built),
+                "not used: a file needs a key such as configs, secrets or env_file that names it, or a build that is "
+                    + "turned on"),
+        ].compactMap(\.self)
+    }
+
+    private static func warning(_ kind: String, _ names: Set<String>, _ text: String) -> String? {
+        guard !names.isEmpty else { return nil }
+        let list: String = names.sorted().prefix(namedMax).map { $0.prefix(200) }.joined(separator: ", ")
+        let rest: String = names.count > namedMax ? " and \(names.count - namedMax) more" : ""
+        return names.count == 1 ? "the \(kind) \(list) is \(text)" : "the \(kind)s \(list)\(rest) are \(text)"
+    }
+}
