@@ -33,7 +33,7 @@ struct CallRightsTests {
             + [
                 "autoscale.samples", "autoscale.status", "canary.counts", "doctor.collect", "doctor.inspect",
                 "doctor.listen", "doctor.probe", "encryption.status", "explain.task", "external.verdicts", "image-copy",
-                "image-pulls", "disk-usage", "identities", "expiries",
+                "image-pulls", "disk-usage", "cleanup", "identities", "expiries",
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.compare", "volumes.discard", "volumes.list", "volumes.wake",
@@ -43,7 +43,7 @@ struct CallRightsTests {
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
         "volumes.report", "edge.table", "nodes.edge.problems", "nodes.disk-usage", "task.logs.search",
-        "nodes.logs.list", "nodes.volumes.compare", "nodes.expiries",
+        "nodes.logs.list", "nodes.volumes.compare", "nodes.expiries", "nodes.cleanup",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

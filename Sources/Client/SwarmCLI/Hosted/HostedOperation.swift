@@ -43,6 +43,7 @@ struct HostedOperation {
             if running.isHeld { return ["IsHeld": true] }
         case .remove: try await StackVerbs.remove.action?(invocation(of: StackVerbs.remove, ["--wait"]))
         case .rotate: try await ConfigRotate.run(invocation(of: ConfigRotate.command, []), data: order.data ?? "")
+        case .edge: try await EdgeEnable.command.action?(invocation(of: EdgeEnable.command, order.edge?.flags ?? []))
         }
         return [:]
     }

@@ -31,6 +31,13 @@ struct OperationRoutes: Sendable {
             return try await start(OperationOrder(.remove, stack), in: stack, request)
         }
         router.on(.POST, "/swarmd/configs/{id}/rotate", access: .deployer, stacks: .filtered) { try await rotate($0) }
+        router.on(.POST, "/swarmd/edge/enable", access: .admin) { request in
+            var order = OperationOrder(.edge)
+            let fields: [String] = OperationOrder.Edge.CodingKeys.allCases.map(\.rawValue)
+            let edge: OperationOrder.Edge = try await UploadReader.shared.read(request, fields: fields)
+            order.edge = edge
+            return try await start(order, in: nil, request)
+        }
         router.on(.GET, "/swarmd/operations/{id}", access: .deployer, stacks: .filtered) {
             try .report(operation($0).details)
         }

@@ -80,6 +80,7 @@ package final class OperationRunner: Sendable {
         let maps: [[String: String]] = [order.source?.files ?? [:], order.source?.variables ?? [:]]
         let texts: [String?] = [
             order.data, order.base, order.registry?.server, order.registry?.username, order.registry?.password,
+            order.edge?.caCertificates, order.edge?.flags.joined(),
         ]
         let bytes: Int =
             maps.reduce(0) { $0 + SwarmLimit.size(ofLabels: $1) } + texts.reduce(0) { $0 + ($1?.utf8.count ?? 0) }

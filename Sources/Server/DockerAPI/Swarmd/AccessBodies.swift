@@ -77,11 +77,14 @@ struct CallerDescription: Encodable {
     var name: String
     var role: Role
     var stacks: [String]?
+    /// Of the caller's token. Only a manager knows it.
+    var expiresAt: Timestamp?
 
     enum CodingKeys: String, CodingKey {
         case name = "Name"
         case role = "Role"
         case stacks = "Stacks"
+        case expiresAt = "ExpiresAt"
     }
 
     init(_ principal: Principal) { (name, role, stacks) = (principal.description, principal.role, principal.stacks) }

@@ -18,7 +18,11 @@ package struct AccessRoutes: Sendable {
 
     package func add(to router: inout Router) {
         router.on(.GET, "/swarmd/whoami", access: .viewer, stacks: .shared, mayBlock: false) { request in
-            try .report(CallerDescription(request.principal))
+            var caller = CallerDescription(request.principal)
+            if case .token(let id, _) = request.principal.credential {
+                caller.expiresAt = try await node.snapshot().resources[id]?.spec.payload(as: AccessToken.self).expiresAt
+            }
+            return try .report(caller)
         }
         addTokens(to: &router)
         addCertificateRoles(to: &router)

@@ -30,6 +30,7 @@ enum DaemonFeatures {
         PressureFeature.self,
         // It uses `system df` with the build caches.
         DiskUsageRoute.self,
+        CleanupRoutes.self,
         LogSearchFeature.self,
         SignInFeature.self,
         ExpiryFeature.self,

@@ -83,6 +83,7 @@ struct EdgeEnable {
             throw CommandFailure("--acme-directory is empty: give a URL, or \"none\"")
         }
         request.caCertificates = try flags.text("acme-cacert").map { $0.isEmpty ? "" : try TextFile.text($0).text }
+        if let roots = invocation.hosted?.order.edge?.caCertificates { request.caCertificates = roots }
         request.dnsResolvers = flags.texts["dns-resolver"]
         if flags.isSet("plain-http") { request.servesPlainHTTP = flags.isOn("plain-http") }
         if flags.isSet("dns-skip-check") { request.skipsDNSCheck = flags.isOn("dns-skip-check") }

@@ -62,6 +62,8 @@ final class DiskUsageRoute: DaemonFeature {
         }
     }
 
+    func discardMeasurement() { (measurement, finishedAt) = (nil, nil) }
+
     private func current() async -> Usage? {
         guard let local else { return nil }
         if let finishedAt, context.clock.now() - finishedAt > Self.lifetime {
