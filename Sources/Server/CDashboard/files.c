@@ -26,6 +26,12 @@ END
 BEGIN("audit-view.js")
 #embed "Page/audit-view.js"
 END
+BEGIN("backup-target-list.js")
+#embed "Page/backup-target-list.js"
+END
+BEGIN("backup-targets.js")
+#embed "Page/backup-targets.js"
+END
 BEGIN("chart.js")
 #embed "Page/chart.js"
 END
@@ -71,6 +77,9 @@ END
 BEGIN("dialogs.js")
 #embed "Page/dialogs.js"
 END
+BEGIN("disk-cleanup.js")
+#embed "Page/disk-cleanup.js"
+END
 BEGIN("disks-view.js")
 #embed "Page/disks-view.js"
 END
@@ -79,6 +88,9 @@ BEGIN("dom.js")
 END
 BEGIN("draft-storage.js")
 #embed "Page/draft-storage.js"
+END
+BEGIN("edge-actions.js")
+#embed "Page/edge-actions.js"
 END
 BEGIN("event-text.js")
 #embed "Page/event-text.js"
@@ -175,6 +187,12 @@ BEGIN("name-links.js")
 END
 BEGIN("networks-view.js")
 #embed "Page/networks-view.js"
+END
+BEGIN("node-actions.js")
+#embed "Page/node-actions.js"
+END
+BEGIN("node-labels.js")
+#embed "Page/node-labels.js"
 END
 BEGIN("node-view.js")
 #embed "Page/node-view.js"
@@ -355,6 +373,9 @@ BEGIN("volume-backups.js")
 END
 BEGIN("volume-operation.js")
 #embed "Page/volume-operation.js"
+END
+BEGIN("volume-removal.js")
+#embed "Page/volume-removal.js"
 END
 BEGIN("volume-view.js")
 #embed "Page/volume-view.js"

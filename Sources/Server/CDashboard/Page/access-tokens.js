@@ -4,7 +4,7 @@ import { swarmctl } from "./command.js";
 import { button, notice, status, table, tag, timeAgo } from "./components.js";
 import { confirmAction, inform, toast } from "./dialogs.js";
 import { h } from "./dom.js";
-import { entriesOf, selectField, textField, textOf } from "./form-fields.js";
+import { copyButton, entriesOf, selectField, textField, textOf } from "./form-fields.js";
 import { capitalize, dateTime, duration, now } from "./format.js";
 import { session } from "./session.js";
 
@@ -21,17 +21,12 @@ export const isSession = (token) => Boolean(token.Issuer) || token.Name.startsWi
 /** @param {any} token @returns {boolean} */
 const isOwn = (token) => session.caller?.Name.replace(/^token /, "") === token.Name;
 
-/** @param {{Name: string, Token: string}} created */
-function showSecret({ Name, Token }) {
+/** @param {{Name: string, Role: string, Token: string}} created */
+function showSecret({ Name, Role, Token }) {
   const field = h("input.mono", { name: "token", readonly: true, value: Token, "aria-label": "Token" });
-  const result = h("span.muted", { role: "status" });
-  const onclick = async () => {
-    field.select();
-    const isCopied = await navigator.clipboard?.writeText(Token).then(() => true, () => false);
-    result.textContent = isCopied ? "Copied" : "The browser refused. Copy the selected text.";
-  };
+  const use = button("Stay signed in with it", { "data-action": "use-token", onclick: () => session.switchTo(Token) });
   inform(`Created the token ${Name}`, notice("warn", "Copy it now. It cannot be shown again."), field,
-    h("div.actions", button("Copy", { "data-action": "copy", autofocus: true, onclick }), result));
+    h("div.actions", Role === "admin" && !session.isFromProvider() && use, copyButton(field, { autofocus: true })));
 }
 
 /** @param {() => void} reload */

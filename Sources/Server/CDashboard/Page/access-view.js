@@ -1,11 +1,11 @@
 // Each stack's quota and policy, and for admins the tokens and sessions.
 import { createToken, isSession, tokenTable } from "./access-tokens.js";
 import { actionButton } from "./actions.js";
-import { card, emptyState, pageHeader, status, table, tag } from "./components.js";
+import { card, emptyState, notice, pageHeader, status, table, tag } from "./components.js";
 import { confirmAction, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { textField, textOf } from "./form-fields.js";
-import { bytes, capitalize, compareNames, count } from "./format.js";
+import { bytes, capitalize, compareNames, count, dateTime } from "./format.js";
 import { Pager, queryFilter } from "./paging.js";
 import { defaultPolicy, editPolicy } from "./policy-editor.js";
 import { followReport } from "./report.js";
@@ -94,6 +94,9 @@ export function mount(_root, view) {
     actionButton(label, "administer", { icon: "add", small: true, "data-action": name, run });
   const refresh = view.live(() => [
     pageHeader({ title: "Access", subtitle: `${isAdmin ? "Who may act, and what" : "What"} each stack may use` }),
+    isAdmin && session.expiresAt && !session.isFromProvider() && notice("info",
+      `Your sign-in ends on ${dateTime(session.expiresAt)}. For a longer one, create a token with the role admin, `,
+      "save it in your password manager, and stay signed in with it."),
     filter.toolbar(),
     isAdmin && [
       tokenCard("tokens", { actions: add("Create a token", "create-token", () => createToken(tokens.reload)) }),

@@ -13,6 +13,9 @@ export function fromBytes(bytes) {
   return btoa(binary);
 }
 
+/** Letters and digits need no quoting in an address or a shell. @returns {string} */
+export const randomPassword = () =>
+  fromBytes(crypto.getRandomValues(new Uint8Array(48))).replace(/\W/g, "").slice(0, 32);
 /** @param {string} text @returns {string} */
 export const fromText = (text) => fromBytes(new TextEncoder().encode(text));
 /** @param {Blob} blob @returns {Promise<string>} */

@@ -95,6 +95,16 @@ export function confirmAction(action) {
 }
 
 /**
+ * Opens a form whose module is loaded on demand, so that it does not delay its view.
+ * @template Module
+ * @param {Promise<Module>} module
+ * @param {(module: Module) => void} open
+ */
+export function openForm(module, open) {
+  module.then(open, () => toast("bad", "Cannot load the form. Check the connection, and reload the page."));
+}
+
+/**
  * Shows a short message. Warnings and errors stay until they are dismissed.
  * @param {import("./components.js").Tone} tone
  * @param {string} text

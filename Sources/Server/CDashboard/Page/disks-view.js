@@ -1,7 +1,7 @@
 // The disk use of each node, and what can be freed.
 import { get } from "./api.js";
-import { equivalentCommand } from "./command.js";
 import { button, card, emptyState, loading, meter, notice, pageHeader, table, timeAgo } from "./components.js";
+import { freeSpace, prunable } from "./disk-cleanup.js";
 import { h } from "./dom.js";
 import { bytes, capitalize } from "./format.js";
 import { links, nodeName, sortedNodes } from "./model.js";
@@ -10,18 +10,14 @@ import { can } from "./session.js";
 
 /** @typedef {import("./store.js").ClusterNode} ClusterNode */
 
-/** Volumes have none, because an unused one may hold the only copy of its data. */
-const pruneCommands = {
-  Containers: "swarmctl container prune", Images: "swarmctl image prune --all", "Build Cache": "swarmctl builder prune",
-};
 /** A browser opens only six connections to one address. */
 const requestsMax = 3;
 
-/** @param {any} usage @param {string} node Its name. @returns {import("./dom.js").Child} */
-function usageContent({ Disks, Kinds }, node) {
+/** @param {any} usage @param {() => void} onFree @returns {import("./dom.js").Child} */
+function usageContent(usage, onFree) {
+  const { Disks, Kinds } = usage;
   const unused = (/** @type {string} */ type) => Kinds.find((kind) => kind.Type === type)?.ReclaimableBytes ?? 0;
-  const types = Object.keys(pruneCommands).filter((type) => unused(type) > 0);
-  const total = types.reduce((sum, type) => sum + unused(type), 0);
+  const total = prunable(usage).reduce((sum, kind) => sum + kind.ReclaimableBytes, 0);
   return [
     h("div.card-intro", Disks.map(({ Path, TotalBytes, FreeBytes }) =>
       meter(Path, 1 - FreeBytes / TotalBytes, `${bytes(FreeBytes)} free of ${bytes(TotalBytes)}`))),
@@ -35,19 +31,24 @@ function usageContent({ Disks, Kinds }, node) {
       h("p", h("span.name", total ? `Up to ${bytes(total)} can be freed. ` : "Nothing to free. "),
         unused("Local Volumes") > 0 && "Unused volumes do not count, because one may hold the only copy of its data."),
       total > 0 && can("operate")
-        && equivalentCommand(types.map((type) => pruneCommands[type]).join("\n"), `To free it, run on ${node}`)),
+        && h("div", button("Free disk space", { small: true, "data-action": "free-space", onclick: onFree }))),
   ];
 }
 
-/** @param {ClusterNode} node @param {{usage?: any, error?: Error}} [result] @returns {HTMLElement} */
-function nodeCard(node, { usage, error } = {}) {
+/**
+ * @param {ClusterNode} node
+ * @param {() => void} onChange
+ * @param {{usage?: any, error?: Error}} [result]
+ * @returns {HTMLElement}
+ */
+function nodeCard(node, onChange, { usage, error } = {}) {
   const name = nodeName(node);
   const problem = node.State === "down" ? "The node is down." : error && capitalize(error.message);
   return card({
     title: h("a.name", { href: links.node(node.ID) }, name), name: `disk-${name}`, flush: true,
     note: usage && !problem && h("span", "Measured ", timeAgo(usage.MeasuredAt)),
   }, problem ? h("div.card-intro", notice("warn", problem))
-    : usage ? usageContent(usage, name) : loading("Measuring…"));
+    : usage ? usageContent(usage, () => freeSpace(node, usage, onChange)) : loading("Measuring…"));
 }
 
 /** @param {HTMLElement} _root @param {import("./router.js").ViewContext} view */
@@ -69,6 +70,10 @@ export function mount(_root, view) {
     results.clear();
     redraw();
   };
+  const measuredCard = (/** @type {ClusterNode} */ node) => nodeCard(node, () => {
+    results.delete(node.ID);
+    redraw();
+  }, results.get(node.ID));
   const refresh = view.live(() => {
     const nodes = sortedNodes().filter((node) => filter.matches(nodeName(node)));
     pager.shown(nodes).forEach(measure);
@@ -77,7 +82,7 @@ export function mount(_root, view) {
         title: "Disk use", crumbs: [["Nodes", "#/nodes"]], actions: button("Refresh", { icon: "restart", onclick }),
       }),
       filter.toolbar(),
-      nodes.length ? h("div.columns.even", pager.shown(nodes).map((node) => nodeCard(node, results.get(node.ID))))
+      nodes.length ? h("div.columns.even", pager.shown(nodes).map(measuredCard))
         : card({}, emptyState({ icon: "search", title: "No node matches" })),
       pager.footer(nodes),
     ];

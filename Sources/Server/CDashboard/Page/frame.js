@@ -1,13 +1,13 @@
 // What surrounds every view: the menu, the account, and the state of the connection.
 import { button, notice } from "./components.js";
-import { closeDialogs, inform } from "./dialogs.js";
+import { closeDialogs, confirmAction, inform, toast } from "./dialogs.js";
 import { h, keep } from "./dom.js";
-import { capitalize, clock } from "./format.js";
+import { capitalize, clock, dateTime, duration, now } from "./format.js";
 import { findings, worstTone } from "./health.js";
 import { icon } from "./icons.js";
 import { startRouter, ViewContext } from "./router.js";
 import { routes } from "./routes.js";
-import { can, session } from "./session.js";
+import { can, keptSignIn, session } from "./session.js";
 import { signOut } from "./single-sign-on.js";
 import { store } from "./store.js";
 import { themeSwitch } from "./theme.js";
@@ -15,6 +15,48 @@ import { themeSwitch } from "./theme.js";
 const connectionStates = { loading: ["idle", "Connecting"], live: ["ok", "Live"], lost: ["bad", "Offline"] };
 /** A phone's menu has room for these. The other pages are under "More". */
 const primaryPages = new Set(["overview", "stacks", "services", "nodes"]);
+
+/** Keeps the sign-in, or reports why the browser does not. */
+export function keepSignIn() {
+  try {
+    session.keep();
+  } catch {
+    toast("warn", "This browser forbids local storage, so the sign-in holds only in this tab.");
+  }
+}
+
+/** The boxes show what is stored, which other tabs change too. */
+function showKept() {
+  for (const box of document.querySelectorAll(".sign-in-state input")) box.checked = session.isKept();
+}
+
+function toggleKept() {
+  const keep = async () => {
+    keepSignIn();
+    showKept();
+  };
+  if (session.isKept()) session.stopKeeping();
+  else if (!keptSignIn()) keep();
+  else {
+    confirmAction({
+      title: "Replace the kept sign-in?", label: "Replace", run: keep,
+      body: h("p", "This browser keeps another sign-in. The tabs that use it will be signed out."),
+    });
+  }
+  showKept();
+}
+
+/** @returns {HTMLElement} */
+function signInState() {
+  const end = session.expiresAt;
+  const canExtend = end && can("administer") && !session.isFromProvider();
+  return h("div.sign-in-state",
+    h("label.choice", h("input", { type: "checkbox", checked: session.isKept(), onchange: toggleKept }),
+      "Stay signed in"),
+    h("p.muted", end ? h("time", { title: dateTime(end) }, `Ends in ${duration(Math.max(0, Date.parse(end) - now()))}`)
+      : "The token does not expire",
+    canExtend && [" · ", h("a", { href: "#/access", title: "Create a token that lasts longer" }, "Extend")]));
+}
 
 /** @returns {HTMLElement} */
 function account() {
@@ -25,7 +67,8 @@ function account() {
       h("div.caller-text",
         h("strong.truncate", { title: Name }, Name.replace(/^token /, "")),
         h("span.muted.truncate", { title: rights }, capitalize(rights))),
-      button("Sign out", { kind: "quiet", small: true, "data-action": "sign-out", onclick: signOut })));
+      button("Sign out", { kind: "quiet", small: true, "data-action": "sign-out", onclick: signOut })),
+    signInState());
 }
 
 /** @param {string} section The current one. @returns {HTMLElement} */
@@ -85,6 +128,9 @@ export function mountFrame(root, signal) {
       h("div.content", h("div.banner", banner()), keep(main)));
   });
   addEventListener("keydown", focusSearch, { signal });
+  addEventListener("storage", showKept, { signal });
+  const timer = setInterval(refresh, 60000);
+  signal.addEventListener("abort", () => clearInterval(timer));
   startRouter(main, signal, (name) => {
     section = name;
     refresh();

@@ -3,12 +3,13 @@ import { actionButton, report } from "./actions.js";
 import { post } from "./api.js";
 import { swarmctl } from "./command.js";
 import { card, emptyState, notice, pageHeader, status, table } from "./components.js";
-import { confirmAction } from "./dialogs.js";
+import { confirmAction, openForm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { capitalize, count, dateTime, duration, now } from "./format.js";
 import { hostLink, serviceLinks } from "./name-links.js";
 import { Pager, queryFilter } from "./paging.js";
 import { followReport } from "./report.js";
+import { can } from "./session.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -75,6 +76,14 @@ function hostTable(hosts, addresses, canOrder, reload) {
   ], hosts, (host) => host.Host || host.Services.join());
 }
 
+/** @param {boolean} isEnabled @returns {Child} */
+function edgeButton(isEnabled) {
+  const run = () => openForm(import("./edge-actions.js"), isEnabled ? (f) => f.changeEdge() : (f) => f.enableEdge());
+  return isEnabled ? actionButton("Change the edge", "administer", { icon: "edit", "data-action": "change-edge", run })
+    : actionButton("Enable the edge", "administer",
+      { icon: "play", kind: "primary", "data-action": "enable-edge", run });
+}
+
 /** @param {HTMLElement} _root @param {import("./router.js").ViewContext} view */
 export function mount(_root, view) {
   const redraw = () => refresh.soon();
@@ -85,8 +94,8 @@ export function mount(_root, view) {
   const content = (/** @type {any} */ { Enabled, Directory, Hosts }) => {
     const hosts = Hosts.filter((host) => filter.matches(host.Host, ...host.Services)).sort((a, b) => rank(b) - rank(a));
     return [
-      !Enabled && notice("info", "The edge is not enabled, so it serves no host. An admin can run ",
-        h("code", "swarmctl edge enable"), "."),
+      !Enabled && notice("info", "The edge is not enabled, so it serves no host.",
+        !can("administer") && " An admin can enable it here."),
       Hosts.length > 0 && filter.toolbar(),
       card({ title: "Hosts and certificates", note: count(hosts.length, "host"), name: "hosts", flush: true },
         hosts.length ? addresses.show((all) => hostTable(pager.shown(hosts), all, Enabled && !!Directory, edge.reload))
@@ -94,6 +103,11 @@ export function mount(_root, view) {
         pager.footer(hosts)),
     ];
   };
-  const refresh = view.live(() =>
-    [pageHeader({ title: "Hosts", subtitle: "The names that the edge serves over HTTPS" }), edge.show(content)]);
+  const refresh = view.live(() => [
+    pageHeader({
+      title: "Hosts", subtitle: "The names that the edge serves over HTTPS",
+      actions: edge.value() && edgeButton(edge.value().Enabled),
+    }),
+    edge.show(content),
+  ]);
 }

@@ -4,7 +4,7 @@ import { button, emptyState, loading } from "./components.js";
 import { closeDialogs } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { capitalize } from "./format.js";
-import { mountFrame } from "./frame.js";
+import { keepSignIn, mountFrame } from "./frame.js";
 import { session } from "./session.js";
 import { signInPage, tokenIn } from "./sign-in.js";
 import { finishSignIn, hasReturned, leaveFor, providerNames } from "./single-sign-on.js";
@@ -14,7 +14,7 @@ import { restoreTheme } from "./theme.js";
 const retryMilliseconds = 3000;
 const root = /** @type {HTMLElement} */ (document.getElementById("app"));
 let screen = new AbortController();
-let wasSignedIn = false;
+let wasSignedIn = Boolean(session.token);
 
 /** Ends whatever is shown, with its requests. @returns {AbortSignal} Aborts when the next screen ends. */
 function nextScreen() {
@@ -34,11 +34,11 @@ async function showSignIn(reason, title = wasSignedIn ? "Your session has ended"
   wasSignedIn = false;
   const problem = reason ? { title, detail: capitalize(reason) } : undefined;
   const draw = (/** @type {string[]} */ providers) =>
-    patch(root, signInPage(problem, signIn, providers, (name) => leaveFor(name).catch(showFailure)));
+    patch(root, signInPage(problem, signIn, providers, (name, keeps) => leaveFor(name, keeps).catch(showFailure)));
   draw([]);
   document.title = "Sign in · swarmd";
   document.body.dataset.view = "sign-in";
-  root.querySelector("input")?.focus();
+  root.querySelector("input[name=token]")?.focus();
   // A manager without a quorum cannot list the providers.
   while (!signal.aborted) {
     const providers = await providerNames(signal).catch(() => undefined);
@@ -52,22 +52,26 @@ function showFailure(error) {
   showSignIn(error.message.replace(/^sign-in refused: /, ""), "You could not be signed in");
 }
 
-/** @param {string} text A token or a sign-in link. */
-function signIn(text) {
+/** @param {string} text A token or a sign-in link. @param {boolean} keeps */
+function signIn(text, keeps) {
   const token = tokenIn(text);
   wasSignedIn = false;
-  if (!token) return session.end("This is not a token. Copy all of it, starting with swarmd_.");
+  if (!token) return session.leave("This is not a token. Copy all of it, starting with swarmd_.");
   session.begin(token);
-  showDashboard();
+  showDashboard(keeps);
 }
 
-/** Waits for a manager that can verify the token. A rejected token ends the session, and so this screen. */
-async function showDashboard() {
+/**
+ * Waits for a manager that can verify the token. A rejected token ends the session, and so this screen.
+ * @param {boolean} keeps Whether to keep the sign-in once the token is accepted.
+ */
+async function showDashboard(keeps) {
   const signal = nextScreen();
   patch(root, h("main.sign-in", loading("Signing in…")));
   while (!session.caller) {
     try {
-      session.caller = await get("/swarmd/whoami", { signal });
+      const { ExpiresAt = "", ...caller } = await get("/swarmd/whoami", { signal });
+      [session.caller, session.expiresAt] = [caller, ExpiresAt];
     } catch (error) {
       if (signal.aborted) return;
       const text = [capitalize(error.message.replace(/\.?$/, ".")), " Trying again…"];
@@ -79,6 +83,7 @@ async function showDashboard() {
     if (signal.aborted) return;
   }
   wasSignedIn = true;
+  if (keeps) keepSignIn();
   store.follow(signal);
   mountFrame(root, signal);
 }
@@ -88,17 +93,18 @@ function signInFromLink() {
   const link = location.hash;
   if (!link.startsWith("#token=")) return false;
   history.replaceState(null, "", "#/");
-  signIn(link);
+  signIn(link, false);
   return true;
 }
 
 restoreTheme();
 session.onEnd = showSignIn;
+session.onSwitch = showDashboard;
 addEventListener("hashchange", signInFromLink);
 if (hasReturned()) {
   patch(root, h("main.sign-in", loading("Signing in…")));
   finishSignIn().then(showDashboard, showFailure);
 } else if (!signInFromLink()) {
-  if (session.token) showDashboard();
+  if (session.token) showDashboard(false);
   else showSignIn("");
 }

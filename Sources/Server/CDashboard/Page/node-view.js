@@ -1,6 +1,7 @@
 // One node: its state, its usage and its tasks.
 import { actionButton, nodeButtons } from "./actions.js";
-import { badge, card, facts, pageHeader, tag } from "./components.js";
+import { badge, card, facts, pageHeader, table } from "./components.js";
+import { openForm } from "./dialogs.js";
 import { h, keep } from "./dom.js";
 import { followExplanation } from "./explanation.js";
 import { bytes, capitalize, count } from "./format.js";
@@ -14,7 +15,6 @@ import { followUsage, usageCharts } from "./usage.js";
 
 /** @param {ClusterNode} node @returns {HTMLElement} */
 function details(node) {
-  const labels = Object.entries(node.Labels ?? {}).map(([name, value]) => tag(`${name}=${value}`));
   return card({ title: "Details", name: "details" }, facts([
     ["State", [capitalize(node.State), node.Message].filter(Boolean).join(": ")],
     ["Pressure", capitalize(node.PressureDetails ?? "")],
@@ -23,8 +23,25 @@ function details(node) {
     ["Architecture", node.Architecture],
     ["Engine version", node.EngineVersion],
     ["ID", h("span.mono", node.ID)],
-    ["Labels", labels.length ? h("div.chips", labels) : "None"],
   ]));
+}
+
+/** @param {ClusterNode} node @returns {HTMLElement} */
+function labelsCard(node) {
+  const labels = Object.entries(node.Labels ?? {});
+  /** @param {string} label @param {"add" | "change" | "remove"} verb @param {string[]} entry A key and its value. */
+  const action = (label, verb, entry) => actionButton(label, "operate", {
+    small: true, icon: verb === "add" && "add", "data-action": `${verb}-label`,
+    "aria-label": entry[0] && `${label} ${entry[0]}`,
+    run: () => openForm(import("./node-labels.js"), (forms) => forms[`${verb}Label`](node, ...entry)),
+  });
+  const buttons = (/** @type {string[]} */ entry) =>
+    [action("Change", "change", entry), action("Remove", "remove", entry)];
+  return card({ title: "Labels", name: "labels", flush: true, actions: action("Add a label", "add", []) },
+    labels.length ? table([
+      { label: "Label", class: "wide mono", cell: ([key, value]) => `${key}=${value}` },
+      { label: "", class: "buttons", cell: buttons },
+    ], labels, ([key]) => key) : h("p.card-intro.muted", "None"));
 }
 
 /** @param {import("./router.js").ViewContext} view @param {ClusterNode} first */
@@ -55,6 +72,7 @@ function show(view, first) {
       keep(charts),
       tasks(store.tasksOfNode(id)),
       details(node),
+      labelsCard(node),
     ];
   });
 }

@@ -1,6 +1,7 @@
 // All nodes as a grid, each with its usage and its tasks.
 import { actionButton } from "./actions.js";
 import { badge, card, emptyState, pageHeader, searchField } from "./components.js";
+import { openForm } from "./dialogs.js";
 import { h } from "./dom.js";
 import { capitalize, count } from "./format.js";
 import * as model from "./model.js";
@@ -53,7 +54,13 @@ export function mount(root, view) {
     return [
       pageHeader({
         title: "Nodes", subtitle: `${count(managers, "manager")}, ${count(nodes.length - managers, "worker")}`,
-        actions: actionButton("Disk use", "disks", { icon: "volumes", href: model.links.disks("") }),
+        actions: [
+          actionButton("Disk use", "disks", { icon: "volumes", href: model.links.disks("") }),
+          actionButton("Add a node", "administer", {
+            icon: "add", "data-action": "add-node",
+            run: () => openForm(import("./node-actions.js"), (forms) => forms.showJoinCommand()),
+          }),
+        ],
       }),
       h("div.toolbar", searchField("Filter by node or service", filter, setFilter)),
       shown.length ? h("div.node-grid", pager.shown(shown).map(({ node, tasks }) => nodeCard(node, tasks, usage)))

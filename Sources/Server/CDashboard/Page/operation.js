@@ -10,7 +10,7 @@ import { can } from "./session.js";
 /**
  * @typedef {object} Operation
  * @property {string} ID
- * @property {"plan" | "deploy" | "rollback" | "remove" | "rotate"} Action
+ * @property {"plan" | "deploy" | "rollback" | "remove" | "rotate" | "edge"} Action
  * @property {"running" | "succeeded" | "failed" | "stopped" | "held" | "unknown"} State Only the page says "unknown".
  * @property {string} Author
  * @property {string} StartedAt

@@ -8,6 +8,7 @@
 
 const storageKey = "swarmd.token";
 const providerKey = "swarmd.from-provider";
+const keptKey = "swarmd.kept-sign-in";
 const roles = ["viewer", "deployer", "operator", "admin"];
 /** @type {Record<Right, {role: string, activity: string, needsAllStacks?: boolean}>} */
 const rights = {
@@ -32,30 +33,98 @@ export function storage() {
   }
 }
 
+/** The sign-in that all tabs share. @returns {{token: string, isFromProvider: boolean} | undefined} */
+export function keptSignIn() {
+  try {
+    const kept = JSON.parse(localStorage.getItem(keptKey) ?? "null");
+    return typeof kept?.token === "string" ? kept : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Sends the other tabs the token whose session has `ended`, the sign-in now `kept`, and the token `dropped` for it. */
+const tabs = new BroadcastChannel("swarmd.session");
+const ownToken = () => storage()?.getItem(storageKey);
+let isFromProvider = ownToken() ? storage()?.getItem(providerKey) === "true" : Boolean(keptSignIn()?.isFromProvider);
+
+function clearOwnToken() {
+  storage()?.removeItem(storageKey);
+  storage()?.removeItem(providerKey);
+}
+
 export const session = {
-  token: storage()?.getItem(storageKey) ?? "",
+  /** A tab's own token comes before the kept one, so a link changes only the tab in which it is opened. */
+  token: ownToken() ?? keptSignIn()?.token ?? "",
   /** @type {Caller | undefined} */
   caller: undefined,
+  /** When the token expires. Empty if it never does. */
+  expiresAt: "",
   /** @type {(reason: string, title?: string) => void} Called at the end. The reason is empty after signing out. */
   onEnd: () => {},
-  isFromProvider: () => storage()?.getItem(providerKey) === "true",
+  /** @type {(keeps: boolean) => void} Called when `switchTo` or `resume` has set a token. */
+  onSwitch: () => {},
+  isFromProvider: () => isFromProvider,
+  isKept: () => keptSignIn()?.token === session.token,
 
-  /** Keeps the token for this tab only. @param {string} token */
-  begin(token, isFromProvider = false) {
-    this.token = token;
-    this.caller = undefined;
+  /** Holds the token for this tab only. @param {string} token */
+  begin(token, fromProvider = false) {
+    [this.token, this.caller, isFromProvider] = [token, undefined, fromProvider];
     storage()?.setItem(storageKey, token);
     storage()?.setItem(providerKey, String(isFromProvider));
   },
 
-  /** @param {string} [reason] @param {string} [title] */
-  end(reason = "", title = undefined) {
-    this.token = "";
-    this.caller = undefined;
-    storage()?.removeItem(storageKey);
-    storage()?.removeItem(providerKey);
+  /** Signs in with another token, and keeps it once it is accepted. @param {string} token */
+  switchTo(token) {
+    this.begin(token);
+    this.onSwitch(true);
+  },
+
+  /** Signs in with the kept token. */
+  resume(kept = keptSignIn()) {
+    if (!kept) return this.leave("It was ended in another tab.");
+    clearOwnToken();
+    [this.token, this.caller, isFromProvider] = [kept.token, undefined, kept.isFromProvider];
+    this.onSwitch(false);
+  },
+
+  /** Shares the token with all tabs, also after a restart of the browser. Throws if the browser forbids that. */
+  keep() {
+    const [replaced, kept] = [keptSignIn()?.token, { token: this.token, isFromProvider }];
+    localStorage.setItem(keptKey, JSON.stringify(kept));
+    clearOwnToken();
+    tabs.postMessage({ kept, dropped: replaced !== this.token && replaced });
+  },
+
+  /** Takes the token from the other tabs. */
+  stopKeeping() {
+    if (!this.isKept()) return;
+    localStorage.removeItem(keptKey);
+    storage()?.setItem(storageKey, this.token);
+    storage()?.setItem(providerKey, String(isFromProvider));
+    tabs.postMessage({ dropped: this.token });
+  },
+
+  /** Ends the session in this tab only. @param {string} reason @param {string} [title] */
+  leave(reason, title = undefined) {
+    [this.token, this.caller, isFromProvider] = ["", undefined, false];
+    clearOwnToken();
     this.onEnd(reason, title);
   },
+
+  /** Ends the session in every tab that has this token. @param {string} [reason] @param {string} [title] */
+  end(reason = "", title = undefined) {
+    if (this.isKept()) localStorage.removeItem(keptKey);
+    if (this.token) tabs.postMessage({ ended: this.token, reason });
+    this.leave(reason, title);
+  },
+};
+
+// A tab that is signed in never takes another identity by itself.
+tabs.onmessage = ({ data: { ended, reason, dropped, kept } }) => {
+  if (!session.token) return kept && session.resume(kept);
+  if (ended === session.token) session.leave(reason);
+  else if (dropped === session.token && !ownToken()) session.leave("Another tab has stopped keeping this sign-in.");
 };
 
 /** Why the caller lacks a right, or "" if they have it. @param {Right} right @returns {string} */

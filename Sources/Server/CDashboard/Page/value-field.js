@@ -1,7 +1,7 @@
 // The value of a secret or config: typed, uploaded or generated.
 import { codeEditor } from "./code-editor.js";
 import { button, notice } from "./components.js";
-import { fromBlob, fromBytes, fromText, sizeOf, toText, verbatim } from "./content.js";
+import { fromBlob, fromText, randomPassword, sizeOf, toText, verbatim } from "./content.js";
 import { h, patch } from "./dom.js";
 import { bytes } from "./format.js";
 import { uploadButton } from "./upload.js";
@@ -28,8 +28,7 @@ export function secretField() {
   const oninput = () => take(fromText(area.value));
   const area = h("textarea.text.mono", { ...verbatim, rows: 2, oninput });
   const generate = () => {
-    // Letters and digits need no quoting in an address or a shell.
-    area.value = fromBytes(crypto.getRandomValues(new Uint8Array(48))).replace(/\W/g, "").slice(0, 32);
+    area.value = randomPassword();
     oninput();
   };
   const element = h("div.dialog-body", h("label.field", "Value", area),

@@ -3,7 +3,7 @@ import { actionButton } from "./actions.js";
 import { request } from "./api.js";
 import { swarmctl } from "./command.js";
 import { notice } from "./components.js";
-import { confirmAction, toast } from "./dialogs.js";
+import { confirmAction, openForm, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { selectField, textField, textOf } from "./form-fields.js";
 import { bytes, dateTime } from "./format.js";
@@ -15,6 +15,7 @@ import { can } from "./session.js";
  * @typedef {object} VolumePage
  * @property {any} volume An entry of /swarmd/volumes.
  * @property {string} [target] The backup target whose snapshots are shown.
+ * @property {{Backups: any[]}} [backups] Those snapshots, once they have been read.
  * @property {(operation?: string) => void} onChange Gets the ID of the operation that has begun.
  */
 
@@ -98,7 +99,19 @@ export function volumeButtons(page) {
     target && action("Back up", "backup", "deploy", backUp, { icon: "upload", kind: "primary" }),
     action("Move", "move", "maintain", move,
       { icon: "arrow", obstacle: !nodes.length && "No other node is ready and active." }),
+    removeButton(page, volume, { icon: "remove", obstacle: volume.Operation && "Wait for its operation to end." }),
   ];
+}
+
+/**
+ * @param {VolumePage} page
+ * @param {any} place The volume, or one of the same name on another node.
+ * @param {Record<string, any>} [options]
+ * @returns {Child}
+ */
+export function removeButton(page, place, options) {
+  const run = () => openForm(import("./volume-removal.js"), (forms) => forms.removeVolume(page, place));
+  return place.Node && action("Remove", "remove-volume", "operate", run, options);
 }
 
 /** @param {VolumePage} page @param {any} snapshot @returns {Child} Nothing for a dump, which cannot replace files. */

@@ -75,7 +75,7 @@ export class VolumeBackups {
     }
     if (this.#failure) return errorState("Cannot list the backups", this.#failure);
     if (this.#targets?.length === 0) {
-      const text = ["An admin can add one with ", h("code", "swarmctl volume target add"), "."];
+      const text = ["An admin can add one under ", h("a", { href: "#/volumes" }, "Volumes"), "."];
       return emptyState({ icon: "volumes", title: "The swarm has no backup target", text });
     }
     if (!this.list) return loading("Reading the repository…");

@@ -77,7 +77,8 @@ function copies(page) {
     : ["Set aside ", timeAgo(SetAsideAt), ExpiresAt && `, expires on ${dateTime(ExpiresAt)}`]);
   const buttons = (/** @type {any} */ copy) => (copy.ID
     ? [actions.restoreCopyButton(page, copy), actions.discardButton(page, copy)]
-    : !unmanagedStates[page.volume.State] && actions.adoptButton(page, copy));
+    : [!unmanagedStates[page.volume.State] && actions.adoptButton(page, copy),
+      page.volume.State !== "external" && actions.removeButton(page, copy)]);
   return all.length > 0 && card({ title: "Copies on nodes", name: "copies", flush: true }, table([
     { label: "Copy", class: "lead", cell: ({ ID }) => (ID ? ["Old copy ", h("span.mono", ID)] : "Same name") },
     { label: "Node", cell: (copy) => copy.Node },
@@ -112,7 +113,7 @@ export function mount(_root, view) {
   view.setTitle(name);
   const refresh = view.live(() => {
     const [tracked, volume] = [store.volumes.get(name), report.value()?.Volumes[0]];
-    const page = { volume, target: backups.target, onChange };
+    const page = { volume, target: backups.target, backups: backups.list, onChange };
     const state = tracked && volumeState(tracked);
     const isManaged = volume && !unmanagedStates[volume.State];
     return [

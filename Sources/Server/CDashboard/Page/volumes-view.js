@@ -1,4 +1,5 @@
 // All volumes that the swarm tracks, and the verdicts of all mounts.
+import { targetsCard } from "./backup-target-list.js";
 import { card, emptyState, notice, pageHeader } from "./components.js";
 import { count } from "./format.js";
 import { mountsCard } from "./mounts.js";
@@ -9,6 +10,7 @@ import { needsAttention, sortedVolumes, volumeTable } from "./volumes.js";
 export function mount(_root, view) {
   const pager = new Pager(100, () => refresh());
   const mounts = mountsCard(view, () => refresh());
+  const targets = targetsCard(view, () => refresh.soon());
   const filter = queryFilter(view, "Filter by name", () => refresh());
   const content = () => {
     const all = sortedVolumes();
@@ -27,6 +29,8 @@ export function mount(_root, view) {
           : emptyState({ icon: "search", title: "No volume matches" })),
     ];
   };
-  const refresh = view.live(() =>
-    [pageHeader({ title: "Volumes", subtitle: "Where the data is, and when it was backed up" }), content(), mounts()]);
+  const refresh = view.live(() => [
+    pageHeader({ title: "Volumes", subtitle: "Where the data is, and when it was backed up" }),
+    content(), targets(), mounts(),
+  ]);
 }
