@@ -1,4 +1,4 @@
 # The examples of containers.md.
 # shellcheck shell=bash
 run_examples containers.md
-ctl service rm web visits >/dev/null
+ctl service rm web >/dev/null
