@@ -30,7 +30,8 @@ function instructions({ JoinTokens, DataPathPort }, address, role) {
   ];
 }
 
-export function showJoinCommand() {
+/** @param {"worker" | "manager"} firstRole */
+export function showJoinCommand(firstRole = "worker") {
   const content = h("div.dialog-body");
   const load = async () => {
     patch(content, loading());
@@ -40,7 +41,7 @@ export function showJoinCommand() {
       const draw = (/** @type {any} */ role) => patch(content,
         h("div", segmented("Role", [["worker", "Worker"], ["manager", "Manager"]], role, draw)),
         instructions(swarm, ManagerStatus.Addr, role));
-      draw("worker");
+      draw(firstRole);
     } catch (error) {
       patch(content, errorState("Cannot read the join token", error, load));
     }

@@ -75,13 +75,24 @@ def step_sign_in():
 
 def step_edge():
     begin("edge")
-    FORM_EDGE
+    press("Another certificate authority or image")
+    fill("ACME directory: a URL, letsencrypt, staging or none", f"https://{OUTSIDE}:14000/dir")
+    fill("Root certificates of a private ACME server, in PEM", (WORK / "pebble.pem").read_text())
+    picture("edge")
+    press("Enable")
+    browser.see_none("dialog[open]")
     see_done("edge")
 
 
 def step_target():
     begin("target")
-    FORM_TARGET
+    fill("Repository", f"s3:http://{OUTSIDE}:8333/backups")
+    fill("Access key ID", "key")
+    fill("Secret access key", "secret")
+    press("Generate")
+    picture("target")
+    press("Add")
+    browser.see_none("dialog[open]")
     see_done("target")
     assert (WORK / "s3/backups/config").exists()
 
@@ -180,7 +191,9 @@ def step_change():
 
 def step_three_servers():
     begin("servers")
-    FORM_JOIN
+    browser.see("[data-role=manager] code", "swarmctl swarm join")
+    picture("join")
+    [command] = browser.texts("[data-role=manager] code")
     for server in "root@server2", "root@server3":
         subprocess.run([HOME / "bin/ssh", server, command], check=True, timeout=90)
     browser.type(ESCAPE)
