@@ -35,6 +35,17 @@ cat >yaml/collector <<'YAML'
 # Compose/edge/stack.yml
 services: {traefik: {extra_hosts: ["collector.example.com:198.18.0.200"]}}
 YAML
+for version in 1 2; do
+  cat >yaml/api-v$version <<YAML
+# shop.yml
+services:
+  api-v$version:
+    image: shop/api:$version
+    networks: [edge]
+    deploy:
+      labels: {traefik.enable: "true", traefik.http.services.api-v$version.loadbalancer.server.port: 8080}
+YAML
+done
 /usr/bin/python3 -B "$helpers/merge.py" guide/yaml/1 yaml/*
 sed -i "s,image: ,&$registry/," shop.yml
 SHOP_USERS=$(htpasswd -nbB ada secret)

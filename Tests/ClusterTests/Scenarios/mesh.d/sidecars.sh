@@ -1,6 +1,15 @@
 # The examples of sidecars.md, and what only real namespaces show: a restart in place, adoption and a quarantine.
 # shellcheck shell=bash
 run_examples sidecars.md
+
+echo "== a job ends with its own container"
+ctl service create --detach --no-resolve-image --name files --sidecar-of report --sidecar-order first --ready-tcp 80 \
+  --init busybox:latest httpd -f -h /etc 2>&1 | finds "no tasks until its stack has the service report" ||
+  fail "a sidecar without a partner does not warn"
+create report --mode replicated-job busybox:latest wget -q http://127.0.0.1/hostname
+is_in_state() { [ "$(ctl service ps --format '{{.CurrentState}}' "$1" | cut -d' ' -f1)" = "$2" ]; }
+eventually 60 "the job completes" is_in_state report Complete
+eventually 20 "its sidecar stops" is_in_state files Shutdown
 ctl service rm report files >/dev/null
 
 namespace() { ctl service exec "$1" readlink /proc/self/ns/net; }
