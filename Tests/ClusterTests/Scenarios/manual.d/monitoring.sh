@@ -23,6 +23,11 @@ await_event() {
     def shape: [.type, .data.attributes, ([paths] | sort)];
     any(.status == 204 and (del(.id, .from, .status) | shape) == ($shown[0] | shape))' "$hooks/requests.json"
 }
+is_scraped() {
+  cluster run 1 curl -s 127.0.0.1:9090/api/v1/query -d 'query=up{job="tasks"}' |
+    jq -e '.data.result | map([.metric.service, .value[1]]) == [["monitoring_alertmanager", "1"]]'
+}
+await_scrape() { eventually 90 "the labelled service is scraped" is_scraped; }
 run_examples monitoring.md
 run_examples dashboard.md
 stop_servers

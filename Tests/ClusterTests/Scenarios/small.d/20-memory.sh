@@ -35,6 +35,7 @@ on_small limited --limit-memory 32M busybox:latest dd if=/dev/zero of=/dev/null 
 eventually 30 "a kill at the limit" has_reasons limited out-of-memory
 on_small greedy --limit-memory 2G busybox:latest dd if=/dev/zero of=/dev/null bs=900M count=1
 eventually 30 "a kill below the limit" has_reasons greedy node-out-of-memory
+says 'killed because the node ran out of memory' ctl explain greedy
 says 'not reached its own limit' ctl explain greedy
 has_data || fail "the database was killed"
 kill -0 "$daemon" || fail "the daemon was killed"
