@@ -15,7 +15,8 @@ stand_in registry.example.com 127.0.0.1:5000
 run_examples images.md
 eventually 60 "the pushed image on every node" runs pulled 3
 
-echo "-- an archive, and a build secret from a variable"
+echo "-- Docker's client, an archive, and a build secret from a variable"
+is "the digest from Docker's client" "$(ctl build --quiet "$example_home")" "$(docker build --quiet "$example_home")"
 ctl image save -o "$example_home/site.tar" site:1
 is "the loaded image" "Loaded image: site:1" "$(ctl image load -i "$example_home/site.tar")"
 mkdir "$example_home/private"
