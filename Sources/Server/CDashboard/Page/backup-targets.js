@@ -49,8 +49,9 @@ async function send(form) {
 }
 
 export function addBackupTarget() {
+  // No field has the type "password": a password manager would take it for the dashboard's sign-in.
   const s3 = group(textField("Access key ID", s3Variables[0], { required: true }),
-    textField("Secret access key", s3Variables[1], { required: true, type: "password", autocomplete: "new-password" }));
+    textField("Secret access key", s3Variables[1], { required: true }));
   const sftp = group(textArea("Private SSH key, without a passphrase", "SSHKey", { required: true }),
     textArea("The server's host keys, as in known_hosts", "KnownHosts", { required: true }));
   const replace = group(h("label.choice", h("input", { type: "checkbox", name: "Replace" }),

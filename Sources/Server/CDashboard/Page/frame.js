@@ -129,8 +129,6 @@ export function mountFrame(root, signal) {
   });
   addEventListener("keydown", focusSearch, { signal });
   addEventListener("storage", showKept, { signal });
-  const timer = setInterval(refresh, 60000);
-  signal.addEventListener("abort", () => clearInterval(timer));
   startRouter(main, signal, (name) => {
     section = name;
     refresh();

@@ -3,6 +3,7 @@ import { get, sleep } from "./api.js";
 import { button, emptyState, loading } from "./components.js";
 import { closeDialogs } from "./dialogs.js";
 import { h, patch } from "./dom.js";
+import { discardDrafts } from "./draft-storage.js";
 import { capitalize } from "./format.js";
 import { keepSignIn, mountFrame } from "./frame.js";
 import { session } from "./session.js";
@@ -33,16 +34,20 @@ async function showSignIn(reason, title = wasSignedIn ? "Your session has ended"
   const signal = nextScreen();
   wasSignedIn = false;
   const problem = reason ? { title, detail: capitalize(reason) } : undefined;
-  const draw = (/** @type {string[]} */ providers) =>
-    patch(root, signInPage(problem, signIn, providers, (name, keeps) => leaveFor(name, keeps).catch(showFailure)));
-  draw([]);
+  /** @type {string[] | undefined} */
+  let providers;
+  const choose = (/** @type {string} */ name, /** @type {boolean} */ keeps) => leaveFor(name, keeps).catch(showFailure);
+  const draw = () => patch(root, signInPage(problem, signIn, providers ?? [], choose));
+  draw();
+  // The page offers the kept sign-in, which other tabs change.
+  addEventListener("storage", draw, { signal });
   document.title = "Sign in · swarmd";
   document.body.dataset.view = "sign-in";
   root.querySelector("input[name=token]")?.focus();
   // A manager without a quorum cannot list the providers.
   while (!signal.aborted) {
-    const providers = await providerNames(signal).catch(() => undefined);
-    if (providers && !signal.aborted) return draw(providers);
+    providers = await providerNames(signal).catch(() => undefined);
+    if (providers && !signal.aborted) return draw();
     await sleep(retryMilliseconds, signal);
   }
 }
@@ -75,7 +80,7 @@ async function showDashboard(keeps) {
     } catch (error) {
       if (signal.aborted) return;
       const text = [capitalize(error.message.replace(/\.?$/, ".")), " Trying again…"];
-      const action = button("Use another token", { onclick: () => session.end() });
+      const action = button("Use another token", { onclick: () => session.leave("") });
       const state = emptyState({ icon: "warn", title: "The cluster is not available", text, action });
       patch(root, h("main.sign-in", h("div.card.error-state", { role: "alert" }, state)));
       await sleep(retryMilliseconds, signal);
@@ -100,6 +105,7 @@ function signInFromLink() {
 restoreTheme();
 session.onEnd = showSignIn;
 session.onSwitch = showDashboard;
+session.onSignOut = discardDrafts;
 addEventListener("hashchange", signInFromLink);
 if (hasReturned()) {
   patch(root, h("main.sign-in", loading("Signing in…")));

@@ -6,28 +6,24 @@ import { inform } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { copyButton } from "./form-fields.js";
 
-/** @typedef {import("./dom.js").Child} Child */
-
 const roleNotes = {
   worker: "A worker runs tasks. Keep the command secret: with it, any machine can join.",
   manager: "Keep the command secret: it gives control of the swarm. It takes three managers to survive losing one.",
 };
 
-/** @param {any} swarm @param {string} address @param {"worker" | "manager"} role @returns {Child} */
+/** @param {any} swarm @param {string} address @param {"worker" | "manager"} role @returns {HTMLElement} */
 function instructions({ JoinTokens, DataPathPort }, address, role) {
   const token = role === "worker" ? JoinTokens.Worker : JoinTokens.Manager;
   const figure = equivalentCommand(swarmctl("swarm", "join", "--token", token, address),
     "Install swarmd on the new machine, and run there as root");
-  return [
+  return h("div.dialog-body", { "data-role": role },
     /^(127\.|\[::1\]|localhost:)/.test(address) && notice("warn", `This manager advertises ${address}, a loopback `,
       "address that no other machine can reach. Nodes can join only a swarm that advertises a network address."),
-    h("div.lines", { key: role, "data-role": role }, figure,
-      h("div.actions", copyButton(/** @type {HTMLElement} */ (figure.lastChild)))),
+    figure, h("div.actions", copyButton(/** @type {HTMLElement} */ (figure.lastChild))),
     h("p", roleNotes[role]),
     h("p", `Open these ports between all nodes: ${address.split(":").at(-1)}/tcp, ${DataPathPort || 4789}/udp, and `,
       "the gossip port, which is 7946/tcp and 7946/udp by default. Encrypted networks also use 7947/udp and 7948/udp."),
-    equivalentCommand(swarmctl("swarm", "join-token", role)),
-  ];
+    equivalentCommand(swarmctl("swarm", "join-token", role)));
 }
 
 /** @param {"worker" | "manager"} firstRole */
@@ -38,9 +34,12 @@ export function showJoinCommand(firstRole = "worker") {
     try {
       const [swarm, info] = await Promise.all([get("/swarm"), get("/info")]);
       const { ManagerStatus } = await get(`/nodes/${info.Swarm.NodeID}`);
-      const draw = (/** @type {any} */ role) => patch(content,
-        h("div", segmented("Role", [["worker", "Worker"], ["manager", "Manager"]], role, draw)),
-        instructions(swarm, ManagerStatus.Addr, role));
+      const [choice, text] = [h("div"), h("div")];
+      const draw = (/** @type {any} */ role) => {
+        patch(choice, segmented("Role", [["worker", "Worker"], ["manager", "Manager"]], role, draw));
+        text.replaceChildren(instructions(swarm, ManagerStatus.Addr, role));
+      };
+      content.replaceChildren(choice, text);
       draw(firstRole);
     } catch (error) {
       patch(content, errorState("Cannot read the join token", error, load));

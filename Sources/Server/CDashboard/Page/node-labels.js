@@ -64,13 +64,14 @@ function ask(node, changeOf, options) {
         shown = current;
         return rehearsal.replaceChildren(notice("warn", h("strong", "Nothing has changed yet. The rehearsal found:"),
           risks.map((text) => h("p", capitalize(text))),
-          h("label.choice", h("input", { type: "checkbox", name: "accept" }), "I accept this")));
+          h("label.choice", h("input", { type: "checkbox", name: "accept", required: true }), "I accept this")));
       }
       const answer = await updateSpec(`/nodes/${node.ID}`, (spec) => apply(spec, change));
       report(`${change.value === undefined ? "Removed" : "Saved"} the label ${change.key}`, answer);
       dialog.close();
     },
   });
+  dialog.addEventListener("input", ({ target }) => rehearsal.contains(target) || rehearsal.replaceChildren());
 }
 
 /** @param {ClusterNode} node */

@@ -64,6 +64,8 @@ export const session = {
   onEnd: () => {},
   /** @type {(keeps: boolean) => void} Called when `switchTo` or `resume` has set a token. */
   onSwitch: () => {},
+  /** Called in each tab that has the token, when the user signs out in one of them. */
+  onSignOut: () => {},
   isFromProvider: () => isFromProvider,
   isKept: () => keptSignIn()?.token === session.token,
 
@@ -116,6 +118,7 @@ export const session = {
   end(reason = "", title = undefined) {
     if (this.isKept()) localStorage.removeItem(keptKey);
     if (this.token) tabs.postMessage({ ended: this.token, reason });
+    if (!reason) this.onSignOut();
     this.leave(reason, title);
   },
 };
@@ -123,8 +126,10 @@ export const session = {
 // A tab that is signed in never takes another identity by itself.
 tabs.onmessage = ({ data: { ended, reason, dropped, kept } }) => {
   if (!session.token) return kept && session.resume(kept);
-  if (ended === session.token) session.leave(reason);
-  else if (dropped === session.token && !ownToken()) session.leave("Another tab has stopped keeping this sign-in.");
+  if (ended === session.token) {
+    if (!reason) session.onSignOut();
+    session.leave(reason);
+  } else if (dropped === session.token && !ownToken()) session.leave("Another tab has stopped keeping this sign-in.");
 };
 
 /** Why the caller lacks a right, or "" if they have it. @param {Right} right @returns {string} */

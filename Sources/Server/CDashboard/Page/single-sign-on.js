@@ -1,7 +1,6 @@
 // Signing in at an identity provider. The manager makes and checks the state, the nonce and the PKCE verifier; this
 // tab keeps them, as an encrypted ticket, while the browser is away.
 import { get, post, request } from "./api.js";
-import { discardDrafts } from "./draft-storage.js";
 import { session, storage } from "./session.js";
 
 const path = "/swarmd/sign-in";
@@ -45,7 +44,6 @@ export async function finishSignIn() {
 /** Also revokes a provider's session. A token that was pasted may be in use elsewhere, and stays valid. */
 export function signOut() {
   const revocation = session.isFromProvider() ? request("DELETE", "/swarmd/session") : undefined;
-  discardDrafts();
   session.end();
   revocation?.catch((error) => {
     if (error.status === 401 || session.token) return;

@@ -10,6 +10,8 @@ import time
 from pathlib import Path
 
 import cluster_pages
+import forms
+import kept_sign_in
 from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
 from editor import check_editor
 from harness import HERE, MARKUP, ROOT, SITE, browser, check_page, cluster, ctl, go, running_task, sign_in, token
@@ -423,6 +425,14 @@ def test_access():
 
 def test_hosts_networks_and_disks():
     cluster_pages.check_lists()
+
+
+def test_forms():
+    forms.check_all()
+
+
+def test_kept_sign_in():
+    kept_sign_in.check_all()
 
 
 def test_node_loss():

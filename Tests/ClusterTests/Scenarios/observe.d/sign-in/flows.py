@@ -113,10 +113,14 @@ def test_dashboard():
         browser.see(".sign-in [role=alert]", "state is not that of this sign-in")
         browser.open(visit_provider("guest"))
         browser.see(".sign-in [role=alert]", "No rule of corp")
+        browser.click("[name=keep]")
         callback = visit_provider("olivia")
         browser.open(callback)
         browser.see("body[data-connection=live][data-view=nodes] .caller", "corp.olivia.")
         assert browser.command("/url") == f"{SITE}#/nodes"
+        # The session is kept, and a new tab knows that it must revoke it.
+        browser.command("/window", {"handle": browser.command("/window/new", {"type": "tab"})["handle"]})
+        browser.open(SITE)
         browser.click("[data-action=sign-out]")
         wait("the session is revoked", lambda: "corp.olivia" not in admin("token ls"))
         browser.open(callback)
