@@ -51,7 +51,7 @@ export function createToken(reload) {
       const created = await post("/swarmd/tokens", grantOf(form));
       // Closing it first lets the focus return to the page after the second dialog.
       dialog.close();
-      if (session.caller) showSecret(created);
+      if (session.caller) showSecret({ ...grantOf(form), ...created });
       reload();
     },
   });
