@@ -32,10 +32,10 @@ export const prunable = ({ Kinds }) => Object.keys(kinds)
 export function freeSpace(node, usage, onChange) {
   const name = nodeName(node);
   const chosen = (/** @type {FormData} */ form) => Object.values(kinds).filter(({ kind }) => form.has(kind));
-  const choice = (/** @type {any} */ { Type, Count, Active, ReclaimableBytes }) => {
+  const choice = (/** @type {any} */ { Type, ReclaimableBytes }) => {
     const { kind, label, note, isChosen } = kinds[Type];
     return h("div", h("label.choice", h("input", { type: "checkbox", name: kind, checked: isChosen }),
-      h("span.name", `${label}: up to ${Count - Active}, ${bytes(ReclaimableBytes)}`)), h("p.muted", note));
+      h("span.name", `${label}: up to ${bytes(ReclaimableBytes)}`)), h("p.muted", note));
   };
   confirmAction({
     title: `Free disk space on ${name}?`, label: "Remove", danger: true,

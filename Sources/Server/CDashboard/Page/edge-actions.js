@@ -46,7 +46,10 @@ function ask({ title, label, text, done, placeholder }) {
       show(started);
       const { State, Error: error, Warnings = [], problem } = await watchOperation(started, watching.signal, show);
       if (State === "running") return;
-      if (State !== "succeeded") throw new Error(capitalize(plainText(error ?? problem ?? "It was stopped.")));
+      if (State !== "succeeded") {
+        const reason = plainText(error ?? problem ?? "It was stopped.").replace("Error response from daemon: ", "");
+        throw new Error(capitalize(reason));
+      }
       toast("ok", done);
       for (const warning of Warnings) toast("warn", warning);
     },

@@ -62,9 +62,9 @@ function ask(node, changeOf, options) {
       const current = JSON.stringify([change, risks]);
       if (risks.length && !(current === shown && form.has("accept"))) {
         shown = current;
-        return rehearsal.replaceChildren(notice("warn", h("strong", "Nothing has changed yet. The rehearsal found:"),
-          risks.map((text) => h("p", capitalize(text))),
-          h("label.choice", h("input", { type: "checkbox", name: "accept", required: true }), "I accept this")));
+        return rehearsal.replaceChildren(notice("warn", h("div.lines",
+          h("strong", "Nothing has changed yet. The rehearsal found:"), risks.map((text) => h("p", capitalize(text))),
+          h("label.choice", h("input", { type: "checkbox", name: "accept", required: true }), "I accept this"))));
       }
       const answer = await updateSpec(`/nodes/${node.ID}`, (spec) => apply(spec, change));
       report(`${change.value === undefined ? "Removed" : "Saved"} the label ${change.key}`, answer);

@@ -44,7 +44,7 @@ export function removeVolume(page, place) {
       } catch (error) {
         if (error.status === 409 && error.message.includes("volume is in use")) {
           error.message = `A container on ${place.Node} still has ${name}, so nothing was removed. `
-            + (users ? `Remove ${users} first, or take the volume out of the stack.`
+            + (users ? `First remove each service that uses it (${users}), or take the volume out of the stack.`
               : "If its service was just removed, try again in a moment. Otherwise remove that container.");
         }
         throw error;

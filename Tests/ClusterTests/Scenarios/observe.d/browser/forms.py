@@ -182,7 +182,7 @@ def check_volume_removal():
     browser.see("dialog[open]", "No backup of this volume is known")
     invalid("typed-name")
     browser.insert("scratch" + ENTER)
-    browser.see("dialog[open] .dialog-error", "still has scratch, so nothing was removed. Remove scratch first")
+    browser.see("dialog[open] .dialog-error", "still has scratch, so nothing was removed")
     assert "scratch" in worker("volume", "ls", "--quiet").split()
     ctl("service", "rm", "scratch")
     wait("the container's removal", lambda: not worker("ps", "--all", "--quiet", "--filter=volume=scratch"))
