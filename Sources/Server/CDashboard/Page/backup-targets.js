@@ -93,6 +93,9 @@ export function addBackupTarget() {
           replace.disabled = false;
           error.message = `The target ${name} exists already. Choose another name, or replace its credentials.`;
         }
+        if (error.message.startsWith("wrong password for the repository")) {
+          error.message = "The repository exists, and has another password. Enter that one, or choose another address.";
+        }
         error.message = error.message.replace("--replace cannot", "new credentials cannot");
         throw error;
       } finally {

@@ -103,9 +103,9 @@ def check_backup_target():
     fill(Address="relative/path")
     invalid("Password")
     browser.click("[data-action=generate]")
-    refused("address")
+    refused("the address must be an absolute directory")
     fill(Address=str(repository), Password="not the password")
-    refused("password")
+    refused("The repository exists, and has another password")
     assert "not the password" not in browser.texts("dialog")[0]
     browser.click("dialog[open] summary")
     fill(variables="no value")
