@@ -86,6 +86,9 @@ END
 BEGIN("dom.js")
 #embed "Page/dom.js"
 END
+BEGIN("draft-passwords.js")
+#embed "Page/draft-passwords.js"
+END
 BEGIN("draft-storage.js")
 #embed "Page/draft-storage.js"
 END

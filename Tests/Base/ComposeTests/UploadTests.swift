@@ -70,7 +70,7 @@ import Testing
         use.add(project.takeBuilds(stack: "shop", from: files).builds)
         let warnings = use.warnings(variables: ["TAG"])
         #expect(warnings.count == 1 && warnings[0].hasPrefix("the file docker-compose.override.yml is not merged"))
-        #expect(use.plainFiles.contains("src/a") && !use.plainFiles.contains("db.env"))
+        #expect(use.plainFiles == ["stack.yml", "Dockerfile"])
     }
 
     @Test func `pruning spares stored sources, and external objects that have the stack's label`() throws {

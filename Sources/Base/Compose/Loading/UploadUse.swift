@@ -11,10 +11,12 @@ package struct UploadUse {
     /// The files that the stack's files name.
     private let named: Set<String>
     private var built: Set<String> = []
+    private var dockerfiles: Set<String> = []
     private var usedVariables: Set<String>
 
-    /// The files that are known to be stack files, configs or part of a build, and nothing else.
-    package var plainFiles: Set<String> { named.union(built).subtracting(secretFiles) }
+    /// The files that are known to be stack files, configs or Dockerfiles, and nothing else. The rest of a build's
+    /// context may hold anything, such as a key.
+    package var plainFiles: Set<String> { named.union(uploaded.intersection(dockerfiles)).subtracting(secretFiles) }
 
     package init(of upload: UploadedFiles, by project: Project) {
         let objects = ["configs", "secrets"].flatMap { project.document[$0]?.entries ?? [] }
@@ -36,6 +38,7 @@ package struct UploadUse {
             )
             let path: String = UploadedFiles.name(
                 of: dockerfile.hasPrefix("/") ? dockerfile : build.context + "/" + dockerfile)
+            dockerfiles.insert(path)
             built.formUnion(
                 uploaded.filter {
                     folder.isEmpty || $0.hasPrefix(folder + "/") || $0 == path || $0 == path + ".dockerignore"

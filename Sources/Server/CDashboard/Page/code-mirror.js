@@ -6,6 +6,9 @@ import { complete, indentationAfter } from "./yaml-completion.js";
 
 /** @typedef {import("./code-editor.js").Editor} Editor */
 
+/** The browser's search finds only the lines that are drawn. Drawing more than these makes typing slow. */
+const drawnLinesMax = 500;
+
 /** @type {Promise<unknown> | undefined} */
 let loading;
 /** @type {any} CodeMirror, once it has loaded with its style sheet. */
@@ -90,6 +93,7 @@ export function fileEditor(path, data, onChange, placeholder, isStackFile) {
   const view = library(frame, {
     value: area.value, mode: isYAML ? "yaml" : null, theme: "swarmd", placeholder, screenReaderLabel: path,
     lineNumbers: true, gutters: ["code-marks", "CodeMirror-linenumbers"], maxHighlightLength: 1000,
+    viewportMargin: drawnLinesMax,
     extraKeys: { Enter: () => breakLine(view, isYAML), "Ctrl-Space": () => isStackFile && suggest(view, true) },
   });
   handleTab(view);
@@ -107,8 +111,8 @@ export function fileEditor(path, data, onChange, placeholder, isStackFile) {
   view.on("inputRead", (/** @type {any} */ _, /** @type {any} */ { origin }) => {
     if (isStackFile && origin !== "paste" && !view.state.completionActive) suggest(view, false);
   });
-  // CodeMirror draws only the visible lines, and cannot measure them before it is in the page.
-  new ResizeObserver(() => view.refresh()).observe(frame);
+  // CodeMirror cannot measure its lines before it is in the page. Its suggestions would outlast it there.
+  new ResizeObserver(() => (frame.isConnected ? view.refresh() : view.closeHint())).observe(frame);
   const keys = h("p.muted.code-keys", { id: "code-keys" }, "Tab indents. To leave the editor, press Esc and then Tab.",
     isStackFile && " Ctrl+Space suggests keys and values.");
   return {

@@ -16,7 +16,7 @@ export function discardDrafts() {
 /** @param {string} stack Empty for a new one. @returns {string} */
 export function draftKey(stack) {
   const { Name, Role, Stacks } = session.caller ?? {};
-  // Each link of `swarmctl dashboard` has a new name, so links with the same rights count as one caller.
+  // Each link of `swarmctl dashboard` has a new name, so links with the same rights share what is stored.
   const name = Name?.replace(/^(token dashboard-link-)[0-9a-f]{8}$/, "$1");
   return prefix + JSON.stringify([version, name, Role, Stacks, stack]);
 }

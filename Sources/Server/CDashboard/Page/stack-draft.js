@@ -2,6 +2,7 @@
 import { get, sleep } from "./api.js";
 import { fromBlob, sizeOf } from "./content.js";
 import { toast } from "./dialogs.js";
+import { passwordsIn, withPasswords, withoutPasswords } from "./draft-passwords.js";
 import { draftKey, drafts, readDraft, writeDraft } from "./draft-storage.js";
 import { session } from "./session.js";
 import { stackPath } from "./stack-plan.js";
@@ -11,6 +12,8 @@ export const mainFile = "stack.yml";
 const fileBytesMax = 4 << 20;
 /** What fits a request of 24 MiB in base 64. */
 const uploadMax = { files: 1000, bytes: 17 << 20 };
+/** `swarmctl stack init` writes it for editors on the user's machine. */
+const schemaFile = "stack.schema.json";
 const pollMilliseconds = 1000;
 const mainNames = [mainFile, "stack.yaml", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
@@ -24,10 +27,12 @@ export class Draft {
   /** The ID of the deployment that it was last sent to. */
   operation = "";
   registry = { Server: "", Username: "", Password: "" };
-  /** The files that are known to hold no secrets. Only these reach the browser's storage. */
-  plainFiles = new Set([mainFile]);
+  /** The files that are not there to hold secrets. Only these and the stack file reach the browser's storage. */
+  plainFiles = new Set();
   /** Why the browser has not stored it. */
   storageProblem = "";
+  /** Who has entered its secrets. */
+  #owner = session.caller?.Name;
   /** The stack name that a template has suggested. */
   #suggestedName = "";
   /** @type {["file" | "variable" | "login", string, unknown][]} What a reload has lost, and the value in its place. */
@@ -48,7 +53,8 @@ export class Draft {
   static async open(stack) {
     const key = draftKey(stack);
     const stored = stack ? await get(`${stackPath(stack)}/source`) : undefined;
-    const old = drafts.get(key) ?? Draft.#restore(readDraft(key), stored);
+    const held = drafts.get(key);
+    const old = held && held.#owner === session.caller?.Name ? held : Draft.#restore(readDraft(key), stored);
     if (old) drafts.set(key, old);
     if (old?.operation) {
       const [report, sent] = await Promise.all([stackPath(stack), `/swarmd/operations/${old.operation}`]
@@ -76,8 +82,10 @@ export class Draft {
     const draft = new Draft(saved.name, stored?.Base === saved.stored.Base ? stored : saved.stored);
     Object.assign(draft, { isEdited: saved.isEdited, operation: saved.operation, options: saved.options });
     [draft.files, draft.variables] = [new Map(saved.files), new Map(saved.variables)];
-    draft.plainFiles = new Set([mainFile, ...draft.files.keys()].filter((path) => draft.files.get(path) !== null));
-    const lost = saved.lost;
+    draft.plainFiles = new Set([...draft.files.keys()].filter((path) => draft.files.get(path) !== null));
+    const main = withPasswords(draft.files.get(mainFile) ?? "", draft.stored.Files[mainFile]);
+    if (main.data) draft.files.set(mainFile, main.data);
+    const lost = [...saved.lost, ...main.variables.map((name) => ["variable", name])];
     for (const path of saved.omittedFiles) {
       if (Object.hasOwn(stored?.Files ?? {}, path)) draft.files.set(path, stored.Files[path]);
       else if (!lost.some((/** @type {string[]} */ one) => one[0] === "file" && one[1] === path)) {
@@ -110,8 +118,11 @@ export class Draft {
     const key = [...drafts].find(([, draft]) => draft === this)?.[0];
     if (!key || !(this.isEdited || this.operation)) return;
     const { name, isEdited, operation, options, stored } = this;
-    const isKept = (/** @type {string} */ path) => this.files.get(path) === null || this.plainFiles.has(path);
-    const omittedFiles = [...this.files.keys()].filter((path) => !isKept(path));
+    const files = new Map([...this.files].filter(([path, data]) =>
+      data === null || path === mainFile || (this.plainFiles.has(path) && !passwordsIn(data).length)));
+    const main = files.get(mainFile);
+    if (main) files.set(mainFile, withoutPasswords(main, stored.Files[mainFile]));
+    const omittedFiles = [...this.files.keys()].filter((path) => !files.has(path));
     const lost = [
       ...this.#stillLost.map(([kind, name]) => [kind, name]),
       ...omittedFiles.filter((path) => this.files.get(path) !== stored.Files[path]).map((path) => ["file", path]),
@@ -121,7 +132,7 @@ export class Draft {
     this.storageProblem = writeDraft(key, {
       name, isEdited, operation, options, omittedFiles,
       stored: { ...stored, Files: Object.fromEntries(Object.keys(stored.Files).map((path) => [path, null])) },
-      files: [...this.files].filter(([path]) => isKept(path)),
+      files: [...files],
       variables: [...this.variables].filter(([, value]) => !value),
       lost: [...new Map(lost.map((one) => [String(one), one])).values()],
     });
@@ -130,7 +141,7 @@ export class Draft {
   /** Takes what the manager's check has found out about the files. @param {string[]} plain @param {string[]} secret */
   classify(plain, secret) {
     for (const path of plain) this.plainFiles.add(path);
-    for (const path of secret) if (path !== mainFile) this.plainFiles.delete(path);
+    for (const path of secret) this.plainFiles.delete(path);
     this.save();
   }
 
@@ -192,7 +203,7 @@ export class Draft {
   async upload(chosen, isMain) {
     const files = chosen
       .map((file) => [file.webkitRelativePath.replace(/^[^/]*\//, "") || file.name, file.slice(0, fileBytesMax + 1)])
-      .filter(([path]) => !path.split("/").includes(".git"));
+      .filter(([path]) => !path.split("/").includes(".git") && (isMain || path !== schemaFile));
     if (files.length > uploadMax.files || files.reduce((sum, [, blob]) => sum + blob.size, 0) > uploadMax.bytes) {
       throw new Error(`the limit is ${uploadMax.files} files and ${uploadMax.bytes >> 20} MiB. Use swarmctl.`);
     }
@@ -205,7 +216,7 @@ export class Draft {
       : usual.find((name) => paths.includes(name)) ?? (isEmpty && yaml.length === 1 && yaml[0]);
     const contents = await Promise.all(files.map(([, blob]) => fromBlob(blob)));
     paths.forEach((path, index) => this.files.set(path === main ? mainFile : path, contents[index]));
-    for (const path of paths) if (path !== mainFile) this.plainFiles.delete(path);
+    for (const path of paths) this.plainFiles.delete(path);
     if (main && !isEmpty) toast("info", `The uploaded ${main} has replaced the stack file in the editor`);
   }
 

@@ -10,6 +10,7 @@ from harness import SITE, browser, check_page, ctl, go, sign_in
 
 VIEW = "document.querySelector('.CodeMirror').CodeMirror"
 STACK = "services:\n  web:\n    image: busybox:latest\n    deploy:\n      replicas: 0\n"
+PASSWORD = "    environment:\n      DB_PASSWORD: in-stack-file\n"
 SECRETS = "    env_file: settings\n    command: $WORD\nsecrets: {key: {file: key}}\nconfigs: {page: {file: page}}\n"
 
 
@@ -46,6 +47,11 @@ def reload() -> None:
 
 def stored() -> str:
     return browser.run("return JSON.stringify([{...sessionStorage}, {...localStorage}])")
+
+
+def stored_file() -> str:
+    saved = browser.run("return Object.entries(sessionStorage).find(([key]) => key.includes('draft'))[1]")
+    return base64.b64decode(dict(json.loads(saved)["files"])["stack.yml"]).decode()
 
 
 def start(name: str = "") -> None:
@@ -95,21 +101,42 @@ def check_typing() -> None:
     write(before.replace("shm-size", "shm_size"))
     browser.see(".diagnostics .notice.bad", "the nearest known one is com.swarmd.container.shm-size")
     browser.see(".code-mark.bad[data-line='7']")
+    write(STACK.replace("    image", "  \timage"))
+    browser.see(".diagnostics .notice.bad", "tab")
+    browser.see(".code-mark.bad[data-line='3']")
+
+    write("")
+    browser.click(".CodeMirror")
+    browser.type("serv")
+    browser.see(".CodeMirror-hint")
+    go("#/stacks", "stacks")
+    browser.see_none(".CodeMirror-hint")
+
+
+def check_loading() -> None:
+    """Only the deploy view loads the library."""
+    loaded = "return performance.getEntriesByType('resource').filter(({name}) => name.includes('codemirror')).length"
+    go("#/stacks", "stacks")
+    browser.command("/refresh", {})
+    browser.see("body[data-view=stacks][data-connection=live]")
+    assert browser.run(loaded) == 0
+    go("#/deploy", "deploy")
+    browser.see(".CodeMirror")
+    assert browser.run(loaded) == 2
 
 
 def check_long_file() -> None:
     start("long")
     content = "".join(f"# line {number}\n" for number in range(1, 5001)) + STACK + "    imgae: x\n"
     upload("main", {"stack.yml": content.replace("\n", "\r\n").encode()})
-    browser.see(".CodeMirror-line", "# line 1")
+    # The browser's search finds only what is drawn.
+    browser.see(".CodeMirror-line", "# line 400")
     browser.run("document.querySelector('.CodeMirror-scroll').scrollTop = 50000")
     browser.see(".CodeMirror-line", "# line 2505")
     press("Go to line 5006")
     browser.see(".code-mark.bad[data-line='5006']")
     browser.type("#")
-    saved = browser.run("return Object.entries(sessionStorage).find(([key]) => key.includes('draft'))[1]")
-    data = base64.b64decode(dict(json.loads(saved)["files"])["stack.yml"]).decode()
-    assert data == content.replace("imgae", "#imgae").replace("\n", "\r\n")
+    assert stored_file() == content.replace("imgae", "#imgae").replace("\n", "\r\n")
 
 
 def check_templates() -> None:
@@ -128,6 +155,9 @@ def check_templates() -> None:
     files = browser.texts("select[aria-label=File] option")
     reload()
     assert browser.texts("select[aria-label=File] option") == files and not browser.texts("dialog")
+    assert "stack.schema.json" not in files
+    upload("files", {"stack.schema.json": b"{}", "notes": b""})
+    wait("one more file", lambda: browser.texts("select[aria-label=File] option") == [*files, "notes"])
 
 
 def check_draft() -> None:
@@ -161,6 +191,17 @@ def check_draft() -> None:
     reload()
 
 
+def check_password_in_file() -> None:
+    start("written")
+    write(STACK + PASSWORD)
+    assert "DB_PASSWORD" in stored_file() and "in-stack-file" not in stored_file()
+    reload()
+    browser.see(".deploy > .notice.warn", "variable DB_PASSWORD")
+    browser.see(".diagnostics .notice.bad", "DB_PASSWORD")
+    browser.fill("textarea[aria-label=DB_PASSWORD]", "again")
+    browser.see(".diagnostics", "No errors")
+
+
 def check_end_of_sign_in() -> None:
     def enter(name: str) -> None:
         created = ctl("token", "create", "--quiet", "--expires=1h", "--role=deployer", name)
@@ -184,6 +225,15 @@ def check_end_of_sign_in() -> None:
     browser.click("[data-action=sign-out]")
     assert "draft" not in stored()
     ctl("token", "rm", "first")
+
+    # A link names nobody. The next one gets what a reload would keep.
+    enter("dashboard-link-00000001")
+    browser.fill("input[name=stack]", "linked")
+    write(STACK + "    command: $WORD\n")
+    browser.fill("textarea[aria-label=WORD]", "in-variable")
+    enter("dashboard-link-00000002")
+    browser.see(".deploy > .notice.warn", "variable WORD")
+    ctl("token", "rm", "dashboard-link-00000001", "dashboard-link-00000002")
 
 
 def check_deployments() -> None:
@@ -241,8 +291,9 @@ def check_without_library() -> None:
 
 
 def check_editor() -> None:
-    checks = [check_typing, check_long_file, check_templates, check_draft, check_end_of_sign_in, check_deployments]
-    for check in [*checks, check_without_library]:
+    editing = [check_loading, check_typing, check_long_file, check_templates]
+    drafts = [check_draft, check_password_in_file, check_end_of_sign_in, check_deployments]
+    for check in [*editing, *drafts, check_without_library]:
         check()
         check_page()
     sign_in("admin")
