@@ -6,12 +6,12 @@ import Testing
 @Suite struct UploadTests {
     private static let web = "services:\n  web:\n    image: busybox\n"
 
-    private func read(_ text: String, _ others: [String: String] = [:]) throws -> (Project, UploadedFiles) {
+    private func read(
+        _ text: String, _ others: [String: String] = [:], variables: [String: String] = [:]
+    ) throws -> (Project, UploadedFiles) {
         let files = UploadedFiles(others.merging(["stack.yml": text]) { $1 }.mapValues { Array($0.utf8) })
-        return (
-            try StackLoader.read(["stack.yml"], UploadedFiles.options(stack: "shop", variables: [:]), from: files),
-            files
-        )
+        let options = UploadedFiles.options(stack: "shop", variables: variables)
+        return (try StackLoader.read(["stack.yml"], options, from: files), files)
     }
 
     @Test(arguments: [
@@ -45,14 +45,15 @@ import Testing
 
     @Test func `files and variables without an effect are named`() throws {
         let text = "    env_file: settings\n    command: $A\ninclude: [more.yml]\nconfigs: {page: {file: page}}"
+        let variables = ["A": "1", "B": "2", "C": "3", "D": "4", "LEVEL": "debug"]
         let (project, files) = try read(
             Self.web + text,
             [
                 "settings": "X=$B\nC\nLEVEL=info", ".env": "Y=$D", "more.yml": "secrets: {key: {file: key}}",
                 "key": "1", "page": "2", "notes": "3", "compose.override.yaml": "",
-            ])
+            ], variables: variables)
         let use = UploadUse(of: files, by: project)
-        let warnings = use.warnings(variables: ["A", "B", "C", "D", "LEVEL"])
+        let warnings = use.warnings(variables: Set(variables.keys))
         #expect(
             warnings.map { $0.prefix { $0 != ":" } } == [
                 "the variable LEVEL is not used", "the file compose.override.yaml is not merged",

@@ -17,7 +17,9 @@ const schemaFile = "stack.schema.json";
 const pollMilliseconds = 1000;
 const mainNames = [mainFile, "stack.yaml", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
+// Closing the tab loses its drafts. A browser asks only a user who has touched the page, and otherwise logs an error.
 addEventListener("beforeunload", (event) => {
+  if (navigator.userActivation?.hasBeenActive === false) return;
   if (session.caller && [...drafts.values()].some((draft) => draft.isEdited)) event.preventDefault();
 });
 

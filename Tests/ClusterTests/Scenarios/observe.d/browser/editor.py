@@ -87,6 +87,8 @@ def check_typing() -> None:
     assert text() == typed + " " * 6, text()
     browser.type("z", holding=CONTROL)
     assert text() != typed + " " * 6
+    browser.type("y", holding=CONTROL)
+    assert text() == typed + " " * 6, text()
     browser.see(".cm-atom", "image")
     browser.see(".diagnostics", "No errors")
 
@@ -146,11 +148,11 @@ def check_templates() -> None:
     wait("the template", lambda: "postgres" in text())
     browser.click(".CodeMirror")
     browser.type("#mine")
-    browser.run("location.hash = '#/deploy?template=redis-sentinel'")
+    browser.run("location.hash = '#/deploy?template=monitoring'")
     browser.see("dialog .notice", "replaces the files")
     assert "#mine" in text()
     press("Use template")
-    wait("the other template", lambda: "redis" in text() and "#mine" not in text())
+    wait("the other template", lambda: "prometheus" in text() and "#mine" not in text())
     assert browser.run("return document.querySelector('input[name=stack]').value") != "postgres"
     files = browser.texts("select[aria-label=File] option")
     reload()
