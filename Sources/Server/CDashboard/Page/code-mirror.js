@@ -108,8 +108,9 @@ export function fileEditor(path, data, onChange, placeholder, isStackFile) {
     area.dispatchEvent(new Event("input"));
   });
   area.addEventListener("input", () => area.value === view.getValue() || view.setValue(area.value));
+  // An open list would follow only at the next frame, so a fast Enter would pick from an old one.
   view.on("inputRead", (/** @type {any} */ _, /** @type {any} */ { origin }) => {
-    if (isStackFile && origin !== "paste" && !view.state.completionActive) suggest(view, false);
+    if (isStackFile && origin !== "paste") suggest(view, false);
   });
   // CodeMirror cannot measure its lines before it is in the page. Its suggestions would outlast it there.
   new ResizeObserver(() => (frame.isConnected ? view.refresh() : view.closeHint())).observe(frame);

@@ -235,6 +235,7 @@ def check_end_of_sign_in() -> None:
     browser.fill("textarea[aria-label=WORD]", "in-variable")
     enter("dashboard-link-00000002")
     browser.see(".deploy > .notice.warn", "variable WORD")
+    browser.click("[data-action=sign-out]")
     ctl("token", "rm", "dashboard-link-00000001", "dashboard-link-00000002")
 
 
