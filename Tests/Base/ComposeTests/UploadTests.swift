@@ -44,7 +44,8 @@ import Testing
     }
 
     @Test func `files and variables without an effect are named`() throws {
-        let text = "    env_file: settings\n    command: $A\ninclude: [more.yml]\nconfigs: {page: {file: page}}"
+        let text =
+            "    env_file: [{path: settings}]\n    command: $A\ninclude: [more.yml]\nconfigs: {page: {file: page}}"
         let variables = ["A": "1", "B": "2", "C": "3", "D": "4", "LEVEL": "debug"]
         let (project, files) = try read(
             Self.web + text,

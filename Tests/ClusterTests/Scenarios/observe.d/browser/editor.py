@@ -26,7 +26,8 @@ def write(content: str) -> None:
 
 
 def press(label: str) -> None:
-    script = """const found = [...document.querySelectorAll('button')].findLast(each => each.textContent == arguments[0]);
+    script = """const found = [...document.querySelectorAll('button')].findLast(
+          each => each.textContent == arguments[0]);
         found?.click(); return Boolean(found)"""
     wait(f"the button {label}", lambda: browser.run(script, label))
 
