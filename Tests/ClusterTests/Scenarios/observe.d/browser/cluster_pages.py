@@ -19,6 +19,7 @@ def check_tokens():
         "const headers = { Authorization: `Bearer ${document.querySelector('[name=token]').value}` };"
         "return (await fetch('/swarmd/whoami', { headers })).json()"
     )
+    assert caller.pop("ExpiresAt")
     assert caller == {"Name": "token robot", "Role": "viewer", "Stacks": ["blog", "shop"]}, caller
     browser.type(ESCAPE)
     browser.see_none("[name=token]")

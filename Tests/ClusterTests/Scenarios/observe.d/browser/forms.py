@@ -115,8 +115,8 @@ def check_backup_target():
     browser.click("dialog[open] [name=Replace]")
     refused("new credentials cannot move it")
     close()
-    assert ctl("volume", "target", "ls", "--format={{.Name}}") == "first" and not Path(f"{repository}-2").exists()
-    browser.click("[data-action=check-target]")
+    assert "offsite" not in ctl("volume", "target", "ls", "--format={{.Name}}") and not Path(f"{repository}-2").exists()
+    browser.click("[data-id=first] [data-action=check-target]")
     browser.see("[data-card=targets] [data-id=first]", "Readable0 snapshots")
 
 
