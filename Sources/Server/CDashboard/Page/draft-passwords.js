@@ -4,19 +4,32 @@ import { fromText, toText } from "./content.js";
 const secretName = /(PASS|SECRET|TOKEN|_KEY|[Pp]assword|PASSWORD|PASSWD|_PWD)$/;
 /** NAME: VALUE or NAME=VALUE, with their opening quotes. */
 const setting = /^([ -]*(["']?)(\w+)(?:=|\2: +(["']?)))(\S.*)/gm;
+/** The same within one line's braces or brackets. */
+const inBraces = /([{,] *["']?(\w+)["']?: +)(?:(["'])(.*?)\3|([^\s,[\]{}\0][^\n,[\]{}]*))/g;
+const inBrackets = /([[,] *)(?:(["'])(\w+)=(.*?)\2|(\w+)=([^\n,[\]{}]*))/g;
 const inAddress = /(:\/\/[^\s:@/]*:)([^\s$@/\0][^\s@/]*)(?=@)/g;
-const harmless = /^(\$[\w{($]|\/(run|etc)\/|(yes|no|true|false|null|[01~])?$)/i;
+const harmless = /^(\0|\$([\w{($]|$)|\/(run|etc)\/|(yes|no|true|false|null|[01~])?$)/i;
 /** A text that can be edited has no zero bytes. */
 const gap = /\0(\w+) (-?\d+)\0/g;
 
 /** @param {string} text @param {(name: string, password: string) => string} replace @returns {string} */
 function replacePasswords(text, replace) {
+  // The option secret-env has settings whose values are the names of secrets.
+  const declared = new Set(/^secrets:[^]*?(?=^\w|(?![^]))/m.exec(text)?.[0].match(/\b[\w.-]{1,64}(?=:)/g));
+  const isSecret = (/** @type {string} */ name, /** @type {string} */ value) =>
+    secretName.test(name) && !harmless.test(value) && !declared.has(value.replace(/["'].*/, ""));
   return text.replace(setting, (line, start, nameQuote, name, valueQuote, rest) => {
     const quote = valueQuote ?? nameQuote;
-    if (!secretName.test(name) || (valueQuote === "" && /^[[{|>&*#]/.test(rest))) return line;
+    if (valueQuote === "" && /^[[{|>&*#]/.test(rest)) return line;
     const end = quote ? rest.lastIndexOf(quote) : rest.indexOf(" #");
     const value = (end < 0 ? rest : rest.slice(0, end)).trimEnd();
-    return harmless.test(value) ? line : start + replace(name, value) + rest.slice(value.length);
+    return isSecret(name, value) ? start + replace(name, value) + rest.slice(value.length) : line;
+  }).replace(inBraces, (all, start, name, quote = "'", quoted, bare) => {
+    const value = quoted ?? bare.trimEnd();
+    return isSecret(name, value) && !bare?.startsWith("*") ? start + quote + replace(name, value) + quote : all;
+  }).replace(inBrackets, (all, start, quote = "'", quotedName, quoted, bareName, bare) => {
+    const [name, value] = [quotedName ?? bareName, quoted ?? bare.trimEnd()];
+    return isSecret(name, value) ? `${start}${quote}${name}=${replace(name, value)}${quote}` : all;
   }).replace(inAddress, (_, start, value) => start + replace("URL_PASSWORD", value));
 }
 

@@ -15,6 +15,8 @@ export default {
       ['  "API_KEY": "#hush # hush"', '  "API_KEY": "${API_KEY}"'],
       ["  - 'A_TOKEN=hush'\n  - A_TOKEN=*hush", "  - 'A_TOKEN=${A_TOKEN}'\n  - A_TOKEN=${A_TOKEN_2}"],
       ["PASS: hush\nURL: pg://me:hush@db/a", "PASS: ${PASS}\nURL: pg://me:${PASS}@db/a"],
+      ['a: {PASS: hush, "A_KEY": "hush,2"}', "a: {PASS: '${PASS}', \"A_KEY\": \"${A_KEY}\"}"],
+      ['a: [B=1, PASS=hush, "A_KEY=hush,2"]', "a: [B=1, 'PASS=${PASS}', \"A_KEY=${A_KEY}\"]"],
       ["A: $SECRET\nSECRET: hush", "A: $SECRET\nSECRET: ${SECRET_2}"],
     ];
     for (const [text, wanted] of cases) equal(reloaded(text), wanted);
@@ -22,7 +24,8 @@ export default {
 
   "what only refers to a password stays"() {
     const text = ["PASSWORD: ${A}", "PASSWORD_FILE: a", "TLS_KEY: /run/secrets/a", "db_password: {external: true}",
-      'EMPTY_PASSWORD: "yes"', 'PASSWORD: ""', "URL: pg://me:$A@db:5432/a"].join("\n");
+      'EMPTY_PASSWORD: "yes"', 'PASSWORD: ""', "URL: pg://me:$A@db:5432/a", "a: {PASS: *b, A_KEY: $A}",
+      '- "secret-env=A=a,PASS=db"', "PASS: db", "secrets:", "  db: {}"].join("\n");
     equal(reloaded(text), text);
   },
 
