@@ -9,7 +9,7 @@ from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
 from harness import SITE, browser, check_page, ctl, go, sign_in
 
 VIEW = "document.querySelector('.CodeMirror').CodeMirror"
-STACK = "services:\n  web:\n    image: busybox:latest\n    deploy:\n      replicas: 0\n"
+STACK = "services:\n  web:\n    image: 127.0.0.1:9/web\n    deploy:\n      replicas: 0\n"
 PASSWORD = "    environment:\n      DB_PASSWORD: in-stack-file\n"
 SECRETS = "    env_file: settings\n    command: $WORD\nsecrets: {key: {file: key}}\nconfigs: {page: {file: page}}\n"
 
@@ -261,7 +261,7 @@ def check_deployments() -> None:
         file.write_text(STACK.replace("replicas: 0", "replicas: 0\n      labels: {by: another}"))
         ctl("secret", "create", "brief", str(file))
         press("Review the plan")
-        browser.see("dialog .plan")
+        browser.see("dialog h2", "Deploy edited?")
         ctl("secret", "rm", "brief")
         press("Deploy")
         browser.see("[data-card=progress] .badge", "failed")
