@@ -20,6 +20,7 @@ import Testing
         func freezer(_ text: String) -> Freezer? { ControlGroup(text, mount: "/c").freezer(of: "id") }
         #expect(freezer("0::/swarm/id/init.scope\n") == Freezer(directory: "/c/swarm/id", isUnified: true))
         #expect(freezer("3:freezer:/swarm/id\n0::/\n") == Freezer(directory: "/c/freezer/swarm/id", isUnified: false))
+        #expect(freezer("3:freezer:/\n0::/swarm/id\n") == Freezer(directory: "/c/swarm/id", isUnified: true))
         #expect(freezer("0::/swarm\n") == nil)
     }
 }

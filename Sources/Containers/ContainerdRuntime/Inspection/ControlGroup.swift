@@ -63,7 +63,8 @@ struct ControlGroup: Sendable {
 
     /// The freezer of the container's whole group. An init system moves itself to a group below it.
     func freezer(of containerID: String) -> Freezer? {
-        let isUnified: Bool = paths["freezer"] == nil
+        // The kernel also lists hierarchies of version 1 that runc does not use, such as those of an outer host.
+        let isUnified: Bool = paths["freezer"]?.split(separator: "/").contains(containerID[...]) != true
         let parts: [Substring] = paths[isUnified ? "" : "freezer"]?.split(separator: "/") ?? []
         guard let end = parts.firstIndex(where: { $0 == containerID }) else { return nil }
         let path: String = parts[...end].joined(separator: "/")
