@@ -80,7 +80,7 @@ debian13_program() {
   (
     flock 9 || exit
     [ ! -x "$prefix/$1" ] || exit 0
-    debian_unpack trixie "$prefix/root" "$1" && "$prefix/root/usr/bin/$1" --help >/dev/null &&
+    debian_unpack trixie "$prefix/root" "$1" && "$prefix/root/usr/bin/$1" --help &>/dev/null &&
       mv "$prefix/root/usr/bin/$1" "$prefix" && rm -r "${prefix:?}/root"
   ) 9>"$prefix.lock" >&2 || { echo "FAILED: could not get Debian 13's $1" >&2; return 1; }
   echo "$prefix/$1"
