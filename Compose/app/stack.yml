@@ -8,7 +8,7 @@ services:
     image: miniflux/miniflux:2.3.5
     environment:
       BASE_URL: https://${DOMAIN:?set it to a host name that leads to the swarm}
-      DATABASE_URL: postgres://postgres@db/postgres?sslmode=disable
+      DATABASE_URL: postgresql://postgres@db/postgres?sslmode=disable
       RUN_MIGRATIONS: "1"
       CREATE_ADMIN: "1"
       ADMIN_USERNAME: admin

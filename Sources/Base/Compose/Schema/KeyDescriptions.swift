@@ -40,7 +40,7 @@ enum KeyDescriptions {
           project_directory: Where the included file's relative paths start
           env_file: Files with the variables for the included file
         service
-          image: The image to run, such as nginx:1.27
+          image: The image to run, such as nginx:1.30-alpine
           build: How `swarmctl stack deploy --build` builds the image. Ignored without that flag
           command: Replaces the image's command. A text is split into words, and no shell runs it
           entrypoint: Replaces the image's entrypoint

@@ -73,6 +73,7 @@ export function optionsCard(draft, hasBuilds, onEdit) {
     (hasBuilds || options.Build) && option("Build", "Build the images first"),
     option("Prune", "Remove what is no longer in the file"),
     h("details.disclosure", h("summary", "Login for a private registry"), h("div.dialog-body",
-      login("Server", { placeholder: "docker.io" }), login("Username"), login("Password", { type: "password" }),
+      login("Server", { placeholder: "docker.io" }), login("Username"),
+      login("Password", { type: "password", autocomplete: "new-password" }),
       h("p.muted", "The services keep it to pull their images. Enter it for each deployment, to look up tags."))));
 }

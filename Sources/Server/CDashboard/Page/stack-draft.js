@@ -1,4 +1,4 @@
-// What the user has entered on the deploy page. It can hold passwords, so all of it is kept in memory only.
+// What the user has entered on the deploy page. It can hold passwords, which are kept in memory only.
 import { get, sleep } from "./api.js";
 import { fromBlob, sizeOf } from "./content.js";
 import { toast } from "./dialogs.js";
