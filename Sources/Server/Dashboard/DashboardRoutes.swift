@@ -1,3 +1,4 @@
+import Compose
 package import EngineHTTP
 import HostSystem
 import NIOCore
@@ -38,6 +39,7 @@ package struct DashboardRoutes: Sendable {
         router.on(.GET, "/swarmd/connections", access: .viewer, stacks: .filtered) { request in
             .json(.ok, await map.document(for: request.visibleStacks, in: try await source.read()))
         }
+        router.on(.GET, "/swarmd/stack-schema", access: .viewer, stacks: .shared) { _ in .json(.ok, StackSchema.text) }
     }
 
     package static func addStacks(to router: inout Router, _ source: any DashboardSource, _ runner: OperationRunner) {

@@ -87,7 +87,9 @@ import Testing
         for page in pages {
             let lines: [String] =
                 page.command.children.isEmpty
-                ? page.examples.flatMap(\.lines).map { "  " + $0 } : page.text.split(separator: "\n").map(String.init)
+                ? page.examples.flatMap(\.lines).map { "  " + $0 }
+                // The last line is Docker's sentence, which has the whole name of the command.
+                : page.text.split(separator: "\n").dropLast().map(String.init)
             #expect(lines.filter { $0.count > 80 } == [], "\(page.path)")
         }
     }

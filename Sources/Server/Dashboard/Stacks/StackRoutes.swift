@@ -33,7 +33,6 @@ struct StackRoutes: Sendable {
         router.on(.GET, "/swarmd/stacks/{name}/source", access: .environment, stacks: .filtered) { request in
             try .report(StoredStack(request.ownStack(), in: await source.read()).editableSource)
         }
-        router.on(.GET, "/swarmd/stack-schema", access: .viewer, stacks: .shared) { _ in .json(.ok, StackSchema.text) }
     }
 
     /// A stack whose first deployment runs or has failed may have no object yet.
