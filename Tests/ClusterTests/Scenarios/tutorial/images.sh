@@ -21,6 +21,7 @@ program_image miniflux/miniflux "$(debian13_program miniflux)" 'USER 65534' 'ENV
 install -d -o 65534 "$work/root/prometheus"
 program_image prom/prometheus /usr/bin/prometheus 'USER 65534'
 install -d -o 65534 "$work/root/alertmanager"
+cp -r --parents /usr/share/prometheus/alertmanager "$work/root"
 program_image prom/alertmanager /usr/bin/prometheus-alertmanager 'USER 65534'
 # Neither packages Grafana, and the tutorial does not open it. A web server takes its port.
 program_image grafana/grafana /bin/true 'ENTRYPOINT ["httpd", "-f", "-p", "3000"]' 'STOPSIGNAL SIGKILL'

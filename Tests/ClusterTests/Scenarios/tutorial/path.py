@@ -172,7 +172,8 @@ def step_change():
     thread = threading.Thread(target=load, daemon=True)
     thread.start()
     deploy()
-    wait("the old task stops", lambda: ctl("service", "ps", "--format={{.CurrentState}}", "app_web").count("Running") == 1)
+    states = ["service", "ps", "--format={{.CurrentState}}", "app_web"]
+    wait("the old task stops", lambda: ctl(*states).count("Running") == 1)
     is_over.set()
     thread.join()
     assert results and all(results), results
