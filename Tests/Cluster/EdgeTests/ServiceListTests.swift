@@ -86,6 +86,13 @@ import Testing
         #expect(try servers().count == 4)
     }
 
+    @Test(arguments: ["", "a.example.com\n", " a.example.com", "a.example.com b.example.com"])
+    mutating func `a host that no request can match is reported`(host: String) {
+        edge.site("shop_web", [], ["http.routers.web.rule": "Host(`\(host)`)"])
+        let rows = EdgeListing.report(edge.state, for: TestEdge.team("shop"), at: edge.now).hosts
+        #expect(rows.map { $0.error?.contains("a line break in its Host") } == [true])
+    }
+
     @Test mutating func `routers that Traefik disables or lacks are reported`() throws {
         for name in ["a", "b", "c"] { edge.site(name + "_web", [name + ".example.com"]) }
         _ = try servers()

@@ -9,6 +9,8 @@ package struct RouterRule: Sendable, Equatable {
 
     /// Whether a `Host` has several names, which only the syntax of Traefik 2 allows.
     package private(set) var listsHosts: Bool = false
+    /// Whether a name in a `Host` is empty or has white space, so that no request matches it.
+    package private(set) var hasBlanksInHost: Bool = false
 
     private init(hosts: Set<String> = [], isLimitedToHosts: Bool = false) {
         (self.hosts, self.isLimitedToHosts) = (hosts, isLimitedToHosts)
@@ -19,7 +21,7 @@ package struct RouterRule: Sendable, Equatable {
         var reader: Reader = Reader(rest: Array(text.utf8)[...])
         guard let rule = reader.alternatives(depth: 0), reader.isAtEnd else { return nil }
         self = rule
-        listsHosts = reader.listsHosts
+        (listsHosts, hasBlanksInHost) = (reader.listsHosts, reader.hasBlanksInHost)
     }
 
     private struct Reader {
@@ -27,6 +29,7 @@ package struct RouterRule: Sendable, Equatable {
 
         var rest: ArraySlice<UInt8>
         var listsHosts: Bool = false
+        var hasBlanksInHost: Bool = false
 
         var isAtEnd: Bool { rest.allSatisfy { $0 <= 0x20 } }
 
@@ -58,6 +61,9 @@ package struct RouterRule: Sendable, Equatable {
             guard take(")") else { return nil }
             guard ["host", "hostheader", "hostsni"].contains(matcher.lowercased()) else { return RouterRule() }
             if arguments.count > 1 { listsHosts = true }
+            if arguments.contains(where: { $0.isEmpty || $0.contains(where: \.isWhitespace) }) {
+                hasBlanksInHost = true
+            }
             let hosts: [String] = arguments.compactMap(HostName.normalized)
             return RouterRule(hosts: Set(hosts), isLimitedToHosts: hosts.count == arguments.count)
         }

@@ -109,6 +109,11 @@ struct LabelCheck {
                     "has a scheme, a port or a path in its Host", "give only the name",
                     isFatal: rule?.hosts.isEmpty == true)
             }
+            if let rule, rule.hasBlanksInHost {
+                add(
+                    "has an empty name, a space or a line break in its Host",
+                    "correct it, or the variable that fills it", isFatal: rule.hosts.isEmpty && !text.contains("||"))
+            }
             if rule?.listsHosts == true, !entryPoints.usesOldSyntax(router, in: labels) {
                 add("lists several names in one Host", "write Host(`a`) || Host(`b`)")
             }

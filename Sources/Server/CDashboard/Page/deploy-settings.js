@@ -1,11 +1,16 @@
 // The variables and options of a draft.
-import { button, card, tag } from "./components.js";
+import { button, card, notice, tag } from "./components.js";
 import { verbatim } from "./content.js";
 import { confirmAction } from "./dialogs.js";
 import { h } from "./dom.js";
 
 /** @typedef {import("./stack-draft.js").Draft} Draft */
 /** @typedef {{Name: string, Default?: string, IsRequired?: boolean, Hint?: string}} Variable */
+
+/** A value's field looks like one line, so only Shift+Enter breaks it. @param {KeyboardEvent} event */
+function onkeydown(event) {
+  if (event.key === "Enter" && !event.shiftKey && !event.isComposing) event.preventDefault();
+}
 
 /** @param {Draft} draft @param {Variable} variable @param {boolean} isNamed @param {() => void} onEdit */
 function variableField({ files, variables, stored }, { Name, Default, IsRequired, Hint }, isNamed, onEdit) {
@@ -22,11 +27,14 @@ function variableField({ files, variables, stored }, { Name, Default, IsRequired
     variables.delete(Name);
     onEdit();
   };
+  const field = { ...verbatim, "aria-label": Name, rows: 1, value: value ?? "", placeholder, oninput, onkeydown };
   return h("div.stack-variable", { key: Name },
     h("label.field", h("span", h("span.mono", Name), " ", IsRequired && tag("required")),
-      h("textarea.text.mono", { ...verbatim, "aria-label": Name, rows: 1, value: value ?? "", placeholder, oninput })),
+      h("textarea.text.mono", field)),
     value !== undefined && button(null, { icon: "close", kind: "quiet", "aria-label": `Unset ${Name}`, onclick }),
-    Hint && h("p.muted", Hint));
+    Hint && h("p.muted", Hint),
+    !!value && value !== value.trim() && !value.trim().includes("\n")
+      && notice("warn", "The value begins or ends with a space or a line break, which is kept."));
 }
 
 /** @param {Draft} draft @param {Variable[]} named Those in the file. @param {() => void} onEdit */
@@ -37,7 +45,8 @@ export function variablesCard(draft, named, onEdit) {
     label: "Add",
     body: [
       h("label.field", "Name", h("input.mono", { ...verbatim, name: "name", required: true, pattern: "[^=\\s]+" })),
-      h("label.field", "Value, which may be empty", h("textarea.text.mono", { ...verbatim, name: "value", rows: 1 })),
+      h("label.field", "Value, which may be empty",
+        h("textarea.text.mono", { ...verbatim, name: "value", rows: 1, onkeydown })),
     ],
     async run(form) {
       draft.variables.set(String(form.get("name")), String(form.get("value")));
