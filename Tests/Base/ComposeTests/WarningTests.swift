@@ -68,6 +68,8 @@ import Testing
             """
         let found: [String] = try lines(text)
         #expect(found.count == 2 && found[0].contains("my-db does not resolve") && found[0].contains("seems to use"))
+        let scheme: String = "services: {db: {image: x, container_name: pg, environment: ['URL=pg://u@db/d']}}"
+        #expect(try !lines(scheme).joined().contains("seems to use"))
     }
 
     @Test func `the lines of Docker's client stay as they are`() throws {

@@ -93,7 +93,8 @@ struct IneffectiveKeys {
             var texts: [Value] = (service.value["environment"]?.entries ?? []).map(\.value)
             for key in ["entrypoint", "command"] { texts += service.value[key]?.list ?? [] }
             for text in texts.compactMap(\.string) {
-                words.formUnion(text.split { !$0.isLetter && !$0.isNumber && !"._-".contains($0) })
+                let found: [Substring] = text.split { !$0.isLetter && !$0.isNumber && !"._-".contains($0) }
+                words.formUnion(found.filter { !text[$0.endIndex...].hasPrefix("://") })
             }
         }
         for service in services {
