@@ -3,7 +3,7 @@ import { fromText, toText } from "./content.js";
 
 const secretName = /(PASS|SECRET|TOKEN|_KEY|[Pp]assword|PASSWORD|PASSWD|_PWD)$/;
 /** NAME: VALUE or NAME=VALUE, with their opening quotes. */
-const setting = /^([ -]*(["']?)(\w+)(?:=|\2: +(["']?)))(\S.*)/gm;
+const setting = /^([ -]*(["']?)(\w+)(?:=|\2: +(?:&\S+ +)?(["']?)))(\S.*)/gm;
 /** The same within one line's braces or brackets. */
 const inBraces = /([{,] *["']?(\w+)["']?: +)(?:(["'])(.*?)\3|([^\s,[\]{}\0][^\n,[\]{}]*))/g;
 const inBrackets = /([[,] *)(?:(["'])(\w+)=(.*?)\2|(\w+)=([^\n,[\]{}]*))/g;

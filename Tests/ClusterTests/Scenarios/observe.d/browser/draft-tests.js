@@ -17,6 +17,7 @@ export default {
       ["PASS: hush\nURL: pg://me:hush@db/a", "PASS: ${PASS}\nURL: pg://me:${PASS}@db/a"],
       ['a: {PASS: hush, "A_KEY": "hush,2"}', "a: {PASS: '${PASS}', \"A_KEY\": \"${A_KEY}\"}"],
       ['a: [B=1, PASS=hush, "A_KEY=hush,2"]', "a: [B=1, 'PASS=${PASS}', \"A_KEY=${A_KEY}\"]"],
+      ['PASS: &shared "hush"', 'PASS: &shared "${PASS}"'],
       ["A: $SECRET\nSECRET: hush", "A: $SECRET\nSECRET: ${SECRET_2}"],
     ];
     for (const [text, wanted] of cases) equal(reloaded(text), wanted);
