@@ -51,6 +51,13 @@ package struct VolumeHealth {
 
     package var failedBackup: BackupResult? { facts.backups.failedBackup(of: volume) }
 
+    /// A target that does not exist, although one of the volume's schedules names it.
+    package var missingTarget: String? {
+        facts.backups.schedules(saving: volume.name).lazy.compactMap(\.spec.options.backupTarget).first {
+            store.resource(ofKind: BackupTarget.kind, named: $0) == nil
+        }
+    }
+
     /// The first scheduled time after the last verification that passed, or else since the volume is tracked. Nil
     /// unless `backup.verify` covers the volume.
     package var verificationDue: Timestamp? {

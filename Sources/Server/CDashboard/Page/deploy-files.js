@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { fileEditor } from "./code-mirror.js";
 import { swarmctl } from "./command.js";
 import { button, card, notice, select } from "./components.js";
-import { verbatim } from "./content.js";
+import { toText, verbatim } from "./content.js";
 import { confirmAction, toast } from "./dialogs.js";
 import { h, keep } from "./dom.js";
 import { count } from "./format.js";
@@ -23,9 +23,15 @@ async function chooseTemplate(draft, signal, onDone, wanted) {
   const templates = await get("/swarmd/stack-templates", { signal }).catch((error) => {
     if (!signal.aborted) toast("bad", `Cannot load the templates: ${error.message}`);
   });
-  if (!templates || document.querySelector("dialog[open]")) return;
+  // Without the list, the plan still warns of a target that does not exist.
+  const targets = await get("/swarmd/backup-targets", { signal }).catch(() => []);
+  if (!templates || signal.aborted || document.querySelector("dialog[open]")) return;
   const use = (/** @type {any} */ name) => {
     draft.useTemplate(templates.find(({ Name }) => Name === name));
+    const backsUp = toText(draft.files.get(mainFile) ?? "")?.includes("${BACKUP_TARGET");
+    if (backsUp && targets.length === 1 && !draft.variables.has("BACKUP_TARGET")) {
+      draft.variables.set("BACKUP_TARGET", targets[0].Name);
+    }
     onDone();
   };
   const chosen = templates.findIndex(({ Name }) => Name === wanted);

@@ -86,6 +86,7 @@ import { setServerTime } from "./format.js";
  * @property {{Action: "move" | "backup" | "restore", Phase: string, NodeID: string}} [Operation]
  * @property {{Time: string, Target: string}} [LastBackup] The last good one.
  * @property {boolean} [BackupFailed] The last attempt failed.
+ * @property {boolean} [TargetMissing] Its schedule names a backup target that does not exist.
  * @property {string} [BackupDue] When its schedule expects the next good backup.
  * @property {string} [VerifiedAt] When a backup last passed its verification.
  * @property {boolean} [VerificationFailed] The last attempt failed.

@@ -18,6 +18,7 @@ export const phases = {
 export function volumeState(volume) {
   if (volume.Lost) return { tone: volume.Awaited ? "bad" : "idle", label: losses[volume.Lost] };
   if (volume.MoveFailures) return { tone: "warn", label: "Move failed" };
+  if (volume.TargetMissing) return { tone: "warn", label: "Backup target missing" };
   if (volume.BackupDue && volume.BackupFailed) return { tone: "warn", label: "Backup failed" };
   if (volume.VerificationFailed) return { tone: "warn", label: "Verification failed" };
   if (now() - Date.parse(volume.BackupDue ?? "") > backupGraceMilliseconds) {

@@ -124,6 +124,7 @@ enum Summaries {
         object.add("Operation", store.volumes.activeOperation(on: volume.name).map(operation))
         object.add("LastBackup", volume.lastGoodBackup.map(backup))
         object.add("BackupFailed", ifTrue: health.failedBackup != nil)
+        object.add("TargetMissing", ifTrue: health.missingTarget != nil)
         object.add("BackupDue", health.backupDue)
         object.add("VerifiedAt", volume.lastVerification?.time)
         object.add("VerificationFailed", ifTrue: volume.failedVerification != nil)

@@ -206,6 +206,13 @@ import Testing
         #expect(due(in: swarm.store) == swarm.now + .seconds(60 - 4 * 3600))
     }
 
+    @Test mutating func `a good backup elsewhere does not hide a schedule's missing target`() throws {
+        try backUp(hoursAgo: 1)
+        #expect(try VolumeHealth(of: #require(swarm.store.volumes["data"]), in: swarm.store).missingTarget == nil)
+        try setOptions(["backup.target": "typo", "backup.schedule": "@daily"])
+        #expect(try VolumeHealth(of: #require(swarm.store.volumes["data"]), in: swarm.store).missingTarget == "typo")
+    }
+
     @Test mutating func `a missing program is a problem only where it is needed`() throws {
         #expect(doctor(missing: ["rsync", "restic"], isManager: false).map(\.status) == [.problem, .note])
         swarm.apply([.remove(.node, "id-node2")])

@@ -74,6 +74,7 @@ export default {
       { HasData: true, BackupFailed: true }, { HasData: true, BackupDue: "2001-01-01T00:00:00Z" },
     ].map((volume) => Object.values(volumeState(volume)).join(" "));
     equal(states, ["bad Node down", "idle Node removed", "warn Move failed", "ok Available", "warn Backup overdue"]);
+    equal(volumeState({ HasData: true, TargetMissing: true }).label, "Backup target missing");
     const table = volumeTable([{ ID: "data", Hostname: markup, LastBackup: { Time: monday, Target: markup } }]);
     equal([table.querySelector(".injected"), texts(table, "td").slice(0, 2)], [null, ["data", markup]]);
   },

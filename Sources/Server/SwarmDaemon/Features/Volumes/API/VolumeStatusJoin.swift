@@ -124,6 +124,11 @@ struct VolumeStatusJoin {
         }
         status.notes = ShorterRetention.all(of: record, in: store).map(\.text)
         status.notes? += FasterSchedule.all(of: record, in: store).map(\.text)
+        if let target = VolumeHealth(of: record, facts).missingTarget, !isShared {
+            status.notes?.append(
+                "scheduled backups of \(record.name) fail, because there is no backup target \(target). "
+                    + "Add it, or name another in the service's backup.target")
+        }
         for operation in [status.operation, status.verification] {
             guard let operation, let progress = operation.progress, progress.isWaiting == true else { continue }
             status.notes?.append("the \(operation.action.noun) of \(record.name) is \(progress.activity)")
