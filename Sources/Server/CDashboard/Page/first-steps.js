@@ -5,6 +5,7 @@ import { icon } from "./icons.js";
 import { links } from "./model.js";
 import { followReport } from "./report.js";
 import { store } from "./store.js";
+import { needsAttention } from "./volumes.js";
 
 /** @typedef {{name: string, title: string, text: string, isDone: boolean, label: string}} StepText */
 /** @typedef {StepText & {href?: string, onclick?: () => void}} Step A step without either waits for an earlier one. */
@@ -21,7 +22,8 @@ function steps(edge, targets, stacks) {
   const stack = (web ?? own[0])?.Stack;
   const volume = [...store.volumes.values()].find((each) => stack && each.Stack === stack);
   const runs = (/** @type {string} */ image) => services.some((each) => each.Image.includes(image) && isHealthy(each));
-  const managers = [...store.nodes.values()].filter(({ Reachability }) => Reachability === "reachable");
+  // One that is down has still joined.
+  const managers = [...store.nodes.values()].filter(({ Reachability }) => Reachability);
   return [
     {
       name: "edge", title: "Turn on HTTPS", isDone: edge.Enabled, label: "Enable the edge",
@@ -35,12 +37,13 @@ function steps(edge, targets, stacks) {
     },
     {
       name: "deploy", title: "Serve an application", isDone: !!web && isHealthy(web),
-      text: stack ? `The stack ${stack} does not yet serve a host name with a certificate.`
+      text: web ? `The service ${web.Name} is not healthy.`
+        : stack ? `The stack ${stack} does not yet serve a host name with a certificate.`
         : "The template is a feed reader with PostgreSQL. You can paste your own Compose file instead.",
       ...(stack ? { label: "See why", href: links.stack(stack) } : { label: "Deploy", href: "#/deploy?template=app" }),
     },
     {
-      name: "backup", title: "Prove a backup", isDone: !!volume?.VerifiedAt && !volume.VerificationFailed,
+      name: "backup", title: "Prove a backup", isDone: !!volume?.VerifiedAt && !needsAttention(volume),
       text: "Choose Back up, then Verify, which restores a copy and checks it.",
       label: "Open the volume", href: volume && links.volume(volume.ID),
     },

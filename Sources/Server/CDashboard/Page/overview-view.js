@@ -157,6 +157,7 @@ export function mount(root, view) {
   const refresh = view.live(() => {
     const open = [...findings(), ...expiryFindings(expiries)];
     const failures = pastFailures(open);
+    const isUrgent = worstTone(open) === "bad";
     const updating = [...store.services.values()].filter((s) => model.isUpdating(s) && !model.awaitsPromotion(s))
       .sort((a, b) => compareNames(a.Name, b.Name));
     const calm = store.services.size ? emptyState({ icon: "check", title: "Nothing needs attention" }) : emptyState({
@@ -166,7 +167,7 @@ export function mount(root, view) {
     return [
       pageHeader({ title: "Overview" }),
       healthCard(open),
-      steps(),
+      !isUrgent && steps(),
       h("div.columns",
         h("div.column",
           card({ title: "Needs attention", name: "attention", flush: true },
@@ -178,6 +179,7 @@ export function mount(root, view) {
               : h("p.card-footer", "None in the task history."),
             earlier.footer(failures))),
         h("div.column", nodesCard(usage), expiryCard(expiries, ending))),
+      isUrgent && steps(),
       h("h2.section-title", "Usage of all services"),
       keep(charts),
     ];

@@ -50,13 +50,18 @@ def has_category():
     return "First hour" in [each["title"] for each in application("/v1/categories") or []]
 
 
+def overview():
+    """The link's name also counts what needs attention."""
+    browser.click("nav.menu a[href='#/']")
+
+
 def begin(step):
-    press("Overview")
+    overview()
     browser.click(f"[data-step={step}][data-done=false] .button")
 
 
 def see_done(step):
-    press("Overview")
+    overview()
     browser.see(f"[data-step={step}][data-done=true]")
 
 
@@ -71,6 +76,8 @@ def step_sign_in():
     browser.open(LINK)
     browser.see("[data-card=first-steps]", "0 of 7 done")
     picture("first-steps")
+    reach("Stay signed in")
+    browser.type(" ")
 
 
 def step_edge():
@@ -81,11 +88,14 @@ def step_edge():
     picture("edge")
     press("Enable")
     browser.see_none("dialog[open]")
+    browser.see(".toast", "the registry cannot be reached")
+    browser.click(".toast.warn .button")
     see_done("edge")
 
 
 def step_target():
     begin("target")
+    fill("Name", "bucket")
     fill("Repository", f"s3:http://{OUTSIDE}:8333/backups")
     fill("Access key ID", "key")
     fill("Secret access key", "secret")
@@ -99,7 +109,7 @@ def step_target():
 
 def step_application():
     begin("deploy")
-    fill("DOMAIN", HOST)
+    fill("DOMAIN", HOST + ENTER)
     for name in "app_db_password", "app_admin_password":
         picture("editor")
         press(f"Create secret {name}", "Generate")
@@ -149,7 +159,7 @@ def step_alert():
     scale("app_db", 0)
     alert = alerts.get(timeout=300)
     assert (alert["status"], alert["labels"].get("service")) == ("firing", "app_web"), alert
-    press("Overview")
+    overview()
     browser.see("[data-card=attention]", "app_web")
     picture("outage")
     scale("app_db", 1)
@@ -194,7 +204,7 @@ def step_three_servers():
     begin("servers")
     browser.see("[data-role=manager] code", "swarmctl swarm join")
     picture("join")
-    [command] = browser.texts("[data-role=manager] code")
+    command = browser.texts("[data-role=manager] code")[0]
     for server in "root@server2", "root@server3":
         subprocess.run([HOME / "bin/ssh", server, command], check=True, timeout=90)
     browser.type(ESCAPE)
@@ -209,7 +219,7 @@ def step_three_servers():
     assert len(nodes) == 3 and len(set(nodes)) > 1, nodes
     for address in "198.18.0.12", "198.18.0.13":
         wait(f"HTTPS on {address}", lambda to=address: application("/v1/me", server=to))
-    press("Overview")
+    overview()
     browser.see(".verdict", "The cluster is healthy")
     picture("three-servers")
 
