@@ -17,10 +17,13 @@ function addressList(services, { Enabled, Hosts }) {
   const rows = services.flatMap(({ Name, Ports = [] }) => [
     ...Hosts.filter((host) => host.Host && host.Services.includes(Name))
       .map((host) => row(hostLink(host), Name, Enabled ? host.Error : "the edge is not enabled")),
-    ...Ports.map(({ PublishedPort, TargetPort, Protocol, PublishMode }) => (PublishMode === "host" || !PublishedPort
-      ? row(`Port ${PublishedPort || "chosen by the node"}`, `${Name}:${TargetPort}/${Protocol}`, "on its tasks' nodes")
-      : row(`${node.includes(":") ? `[${node}]` : node}:${PublishedPort}`, `${Name}:${TargetPort}/${Protocol}`,
-        "on every node"))),
+    ...Ports.map(({ PublishedPort, TargetPort, Protocol, PublishMode, Addresses }) => {
+      const isEverywhere = PublishMode !== "host" && PublishedPort;
+      const address = isEverywhere && !Addresses ? `${node.includes(":") ? `[${node}]` : node}:${PublishedPort}`
+        : `Port ${PublishedPort || "chosen by the node"}`;
+      return row(address, `${Name}:${TargetPort}/${Protocol}`, isEverywhere ? "on every node" : "on its tasks' nodes",
+        Addresses && `only at ${Addresses.join(", ")}`);
+    }),
   ]);
   const text = "On the stack's networks, each service is reached by its name.";
   return rows.length ? h("ul.rows", rows) : emptyState({ icon: "map", title: "No published port or host name", text });

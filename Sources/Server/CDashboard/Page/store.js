@@ -33,7 +33,8 @@ import { setServerTime } from "./format.js";
  * @property {number} Desired
  * @property {number} Completed
  * @property {number} UpToDate Running tasks of the current version.
- * @property {{Protocol: string, TargetPort: number, PublishedPort?: number, PublishMode: string}[]} [Ports]
+ * @property {{Protocol: string, TargetPort: number, PublishedPort?: number, PublishMode: string,
+ *   Addresses?: string[]}[]} [Ports] Without `Addresses`, a port is open on all of a node's.
  * @property {string[]} [Networks]
  * @property {string[]} [Secrets] Their IDs.
  * @property {string[]} [Configs] Their IDs.

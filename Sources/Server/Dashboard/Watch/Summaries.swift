@@ -88,7 +88,7 @@ enum Summaries {
             if task.status.state == .running, task.desiredState <= .complete, !isOutdated(task.id) { upToDate += 1 }
         }
         object.add("UpToDate", upToDate)
-        object.add("Ports", unlessEmpty: (service.endpoint.ports ?? service.spec.endpointSpec?.ports)?.map(port))
+        object.add("Ports", unlessEmpty: ports(of: service))
         let networks: [String] = service.spec.attachments.compactMap(\.target)
         object.add("Networks", unlessEmpty: networks.map { store.networks[$0]?.spec.name ?? $0 })
         object.add("Secrets", unlessEmpty: service.spec.taskTemplate.containerSpec?.secrets?.map(\.secretID))
@@ -163,12 +163,23 @@ enum Summaries {
         return object
     }
 
-    private static func port(_ port: PortConfig) -> JSONObject {
+    private static func ports(of service: Service) -> [JSONObject]? {
+        guard let ports = service.endpoint.ports ?? service.spec.endpointSpec?.ports else { return nil }
+        let items: [PortAddress] = service.spec.options.portAddresses
+        let general: [String] = service.spec.options.publishAddress.map { "\($0)" }
+        return ports.map { config in
+            let own: [String] = items.filter { $0.applies(to: config) }.map(\.host)
+            return port(config, on: own.isEmpty && !config.isHostMode ? general : own)
+        }
+    }
+
+    private static func port(_ port: PortConfig, on addresses: [String]) -> JSONObject {
         var object = JSONObject()
         object.add("Protocol", port.effectiveProtocol)
         object.add("TargetPort", Int(port.targetPort ?? 0))
         object.add("PublishedPort", Int(port.publishedPort ?? 0))
         object.add("PublishMode", port.isHostMode ? "host" : "ingress")
+        object.add("Addresses", unlessEmpty: addresses)
         return object
     }
 
