@@ -17,7 +17,8 @@ const kinds = {
   },
   Images: {
     kind: "images", words: ["image", "prune", "--all"], label: "Unused images", isChosen: true,
-    note: "They are pulled again when needed. An image that you loaded or built, and that no service uses, is lost.",
+    note: "Those that a service names stay, and others are pulled again when needed. One that you loaded or built, "
+      + "and that no service names, is lost.",
   },
   "Build Cache": {
     kind: "build", words: ["builder", "prune"], label: "Build cache", isChosen: true, note: "The next build is slower.",
