@@ -46,7 +46,7 @@ link=$(at_server 1 2 | grep -o 'http://127.0.0.1:9000/[^ ]*')
   ctl secret rm app_db_password app_admin_password >/dev/null
   eventually 60 "the volume is removed" ctl volume rm --force app_data
   # shellcheck disable=SC2016
-  client ssh root@server1 'swarmctl stack init app | sed -n "/once for the swarm/d; s/^  //p" >steps
+  client ssh root@server1 'swarmctl stack init app | sed -n "/once for the swarm/d; s/offsite/bucket/; s/^  //p" >steps
     BACKUP_TARGET=bucket bash -e steps' >"$work/output" 2>&1 || fail "$(cat "$work/output")"
   is "the admin's sign-in" admin "$(cluster client curl -fsS --retry 30 --retry-delay 1 --retry-all-errors \
     --user "admin:$(on_server 1 cat /root/admin-password)" https://app.example.com/v1/me | jq -r .username)"

@@ -27,6 +27,7 @@ async function chooseTemplate(draft, signal, onDone, wanted) {
   const targets = await get("/swarmd/backup-targets", { signal }).catch(() => []);
   if (!templates || signal.aborted || document.querySelector("dialog[open]")) return;
   const use = (/** @type {any} */ name) => {
+    if (name === wanted && replaces) draft.name = "";
     draft.useTemplate(templates.find(({ Name }) => Name === name));
     const backsUp = toText(draft.files.get(mainFile) ?? "")?.includes("${BACKUP_TARGET");
     if (backsUp && targets.length === 1 && !draft.variables.has("BACKUP_TARGET")) {

@@ -5,7 +5,7 @@ import { icon } from "./icons.js";
 import { links } from "./model.js";
 import { followReport } from "./report.js";
 import { store } from "./store.js";
-import { needsAttention } from "./volumes.js";
+import { needsAttention, sortedVolumes } from "./volumes.js";
 
 /** @typedef {{name: string, title: string, text: string, isDone: boolean, label: string}} StepText */
 /** @typedef {StepText & {href?: string, onclick?: () => void}} Step A step without either waits for an earlier one. */
@@ -13,14 +13,21 @@ import { needsAttention } from "./volumes.js";
 /** @param {import("./store.js").Service} service @returns {boolean} */
 const isHealthy = (service) => service.Running > 0 && ["healthy", "running"].includes(service.Verdict.State);
 
-/** @param {any} edge @param {any[]} targets @param {any[]} stacks @returns {Step[]} */
-function steps(edge, targets, stacks) {
+/** What the template monitoring has in place of a webhook. */
+const noWebhook = '"http://127.0.0.1:9"';
+
+/** @param {any} edge @param {any[]} targets @param {any[]} stacks @param {any[]} configs @returns {Step[]} */
+function steps(edge, targets, stacks, configs) {
   const services = [...store.services.values()];
   const served = new Set(edge.Hosts.flatMap((/** @type {any} */ host) => (host.ExpiresAt ? host.Services : [])));
-  const own = services.filter(({ Stack }) => Stack && Stack !== "monitoring");
+  const own = services.filter(({ Stack }) => Stack && Stack !== "monitoring")
+    .sort((a, b) => Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt));
   const web = own.find(({ Name }) => served.has(Name));
   const stack = (web ?? own[0])?.Stack;
-  const volume = [...store.volumes.values()].find((each) => stack && each.Stack === stack);
+  const volumes = own.flatMap(({ ID }) => sortedVolumes(ID));
+  const volume = volumes.find((each) => each.VerifiedAt) ?? volumes.find((each) => each.Stack === stack) ?? volumes[0];
+  const silent = services.find(({ Configs }) =>
+    configs.some(({ ID, Spec }) => Configs?.includes(ID) && atob(Spec.Data ?? "").includes(noWebhook)));
   const runs = (/** @type {string} */ image) => services.some((each) => each.Image.includes(image) && isHealthy(each));
   // One that is down has still joined.
   const managers = [...store.nodes.values()].filter(({ Reachability }) => Reachability);
@@ -48,9 +55,11 @@ function steps(edge, targets, stacks) {
       label: "Open the volume", href: volume && links.volume(volume.ID),
     },
     {
-      name: "alerts", title: "Get alerts", isDone: runs("prometheus:") && runs("alertmanager:"),
-      text: "Every node needs the setting SWARMD_METRICS_ADDR. ALERT_URL is the webhook that gets the alerts.",
-      label: "Deploy monitoring", href: "#/deploy?template=monitoring",
+      name: "alerts", title: "Get alerts", isDone: runs("prometheus:") && runs("alertmanager:") && !silent,
+      text: silent ? "Alerts go nowhere. Edit the stack, and enter a webhook as ALERT_URL."
+        : "Every node needs the setting SWARMD_METRICS_ADDR. ALERT_URL is the webhook that gets the alerts.",
+      ...(silent ? { label: "Open the stack", href: links.stack(silent.Stack ?? "") }
+        : { label: "Deploy monitoring", href: "#/deploy?template=monitoring" }),
     },
     {
       name: "change", title: "Rehearse a change", label: "Open the stack", href: stack && links.stack(stack),
@@ -84,9 +93,11 @@ function stepRow({ name, title, text, isDone, label, href, onclick }, isNext) {
 export function followFirstSteps(view, isWanted, hide, refresh) {
   const [edge, targets, stacks] = ["edge", "backup-targets", "stacks"].map((name) =>
     followReport(view, { subject: "the first steps", path: `/swarmd/${name}`, isWanted }, refresh));
+  const query = { filters: { name: ["monitoring_alertmanager"] } };
+  const configs = followReport(view, { subject: "the first steps", path: "/configs", query, isWanted }, refresh);
   return () => {
-    if (!edge.value() || !targets.value() || !stacks.value()) return undefined;
-    const all = steps(edge.value(), targets.value(), stacks.value());
+    if (![edge, targets, stacks, configs].every((report) => report.value())) return undefined;
+    const all = steps(edge.value(), targets.value(), stacks.value(), configs.value());
     const open = all.filter(({ isDone }) => !isDone);
     const note = `${all.length - open.length} of ${all.length} done`;
     const actions = button("Hide", { small: true, kind: "quiet", onclick: hide });
