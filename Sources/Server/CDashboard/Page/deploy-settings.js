@@ -58,7 +58,7 @@ export function variablesCard(draft, named, onEdit) {
     named.map((variable) => variableField(draft, variable, true, onEdit)),
     others.map((Name) => variableField(draft, { Name }, false, onEdit)),
     h("p.muted", "They fill each ", h("code", "${NAME}"), " in the file, and are stored like secrets. ",
-      "A value that ends up in a service's settings can be read there."));
+      "A value that ends up in a service's settings can be read there. Shift+Enter starts a new line."));
 }
 
 /** @param {Draft} draft @param {boolean | undefined} hasBuilds @param {() => void} onEdit */

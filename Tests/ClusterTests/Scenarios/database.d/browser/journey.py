@@ -7,7 +7,7 @@ import base64
 import json
 import time
 
-from chromium import ENTER, ESCAPE, wait
+from chromium import ENTER, ESCAPE, SHIFT, wait
 from harness import MARKUP, browser, check_page, ctl, sign_in
 from keyboard import AROUND, DOWN, edit, fill, press, reach, replace, value
 
@@ -124,7 +124,10 @@ def step_change_and_conflict() -> None:
     reach("BACKUP_TARGET")
     assert value() == "", "a stored value is shown"
     edit(FILE, "environment:", "\nNOTE: ${NOTE}")
-    fill("NOTE", NOTE)
+    first_line, second_line = NOTE.split("\n")
+    fill("NOTE", first_line)
+    browser.type(ENTER, holding=SHIFT)
+    browser.type(second_line)
     press("ledger")
     browser.see("[data-card=history]")
 
