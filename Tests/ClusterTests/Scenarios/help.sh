@@ -83,7 +83,8 @@ ctl service trigger --wait report >/dev/null
 shows UTC service runs
 ctl service update --detach --update-monitor 1s --update-parallelism 0 web >/dev/null
 try service update
-is "the image and the variable" "$registry/web:2 LOG=debug" "$(spec web '.TaskTemplate.ContainerSpec | .Image, .Env[]' | xargs)"
+is "the image and the variable" "$registry/web:2 LOG=debug" \
+  "$(spec web '.TaskTemplate.ContainerSpec | (.Image | split("@")[0]), .Env[]' | xargs)"
 try service rollback
 is "the variables" null "$(spec web .TaskTemplate.ContainerSpec.Env)"
 try service scale
