@@ -24,7 +24,7 @@ replicas() { task postgres_db 'select(.Status.Role == "replica") | .Slot'; }
 echo "the template replaces that of 0.4, and keeps what was set by hand"
 files=$(mktemp -d "$CLUSTER_DIR/released-XXXXXX")
 (
-  cd "$root" || exit
+  cd "${TEST_CHECKOUT:-$root}" || exit
   # shellcheck source=Scripts/lib.d/common.sh
   source Scripts/lib.d/common.sh
   require_commit "${releases[0.4]}"
