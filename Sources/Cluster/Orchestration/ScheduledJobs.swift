@@ -17,8 +17,13 @@ extension Workspace {
         let base = draft.base
         var planner = RunPlanner(job, at: now, clock: store.settled.clock)
         planner.advance { base.services.named($0) }
-        planner.cutHistory { base.childJobIDs(of: service.spec.name).compactMap { base.services[$0] } }
+        let children: [ObjectID] = base.childJobIDs(of: service.spec.name)
+        planner.cutHistory { children.compactMap { base.services[$0] } }
         job = planner.job
+        // The rest goes once the children have acted on it, which is no change of this job.
+        if !children.isEmpty, job.log.runs.count(where: \.state.isFinished) > job.options.cronHistory {
+            awaitsOtherService = true
+        }
         if job.log != stored {
             guard draft.accepts(.service, service.id), let packed = try? job.packed() else { return revisit(at: now) }
             draft.put(.service(packed))
