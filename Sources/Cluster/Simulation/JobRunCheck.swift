@@ -49,8 +49,13 @@ struct JobRunCheck {
     /// At rest, every job has an outcome for every instant of the root, and ran if its parents let it.
     func missingChildRun(_ jobs: [ScheduledJob]) -> String? {
         for job in jobs {
+            // One plan can make more runs than the history holds. The first of them leave only a gap in the numbers.
+            let known: [UInt64: JobRun] = runs[job.name] ?? [:]
+            var unseen: Int = Int(known.keys.max() ?? 0) - known.count
             for instant in owed.sorted() {
                 guard let last = attempts(job.name, instant).last else {
+                    unseen -= 1
+                    if unseen >= 0 { continue }
                     return "\(job.name) has no run for \(instant)"
                 }
                 guard last.state != .cancelled else { continue }
