@@ -83,7 +83,8 @@ struct VolumeSpecCheck {
             spec.options.labels?.keys.contains { $0.hasPrefix(prefix) } == true && !spec.hasTrackableVolume
         }
         guard lacksVolume(service.spec), !store.sidecarMounts(of: service).contains(where: \.isWritable),
-            old.map(lacksVolume) != true || store.volumes.mounts(of: service.id).contains(where: \.isWritable)
+            old.map(lacksVolume) != true
+                || store.volumes.mounts(of: service.id).contains(where: { $0.isWritable && $0.sidecar != nil })
         else { return }
         throw SwarmError(
             .invalidArgument,
