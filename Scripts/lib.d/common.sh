@@ -1,10 +1,11 @@
 # Shared by the scripts that install, lint, package and test upgrades. Source it from the repository's root.
 # shellcheck disable=SC2034 # the scripts that source this file use its variables
 
-# The releases and their commits. Upgrades from each are tested.
+# The releases and their commits. What each one stored is tested, and so is a live upgrade from the newest.
 declare -A releases=([0.1]=bc68bebb1c5f27cc25867afa9849f1485eb15aae [0.2]=0d01c63f03db78e2442c962203a2cb330c2fae20
-  [0.3]=47d21b862f862402d6e582f405437c861d54d5c3 [0.4]=01c7c72ca779c286e63807d5d2167b0fc19635bf)
-newest_release=0.4
+  [0.3]=47d21b862f862402d6e582f405437c861d54d5c3 [0.4]=01c7c72ca779c286e63807d5d2167b0fc19635bf
+  [0.5]=1c6fd3ac03220bc0385f1b20c31b2c8a975a75f5)
+newest_release=0.5
 # The first release. Its files are exempt from lint.
 released_commit=${releases[0.1]}
 # Everything in the cache can be deleted: it is rebuilt on demand.
