@@ -23,7 +23,7 @@ package struct EdgeSettings: ResourcePayload, Equatable {
     package private(set) var skipsDNSCheck: Bool = false
     /// `NAME=VALUE` entries. The audit log would name the keys of a map.
     package private(set) var environment: [String] = []
-    /// Nil for an edge of release 0.3, whose routers on port 80 may rely on being redirected.
+    /// Settings that lack it count as false, because their routers on port 80 may rely on being redirected.
     package private(set) var servesPlainHTTP: Bool? = true
     /// Counts the changes. Each gives failed orders another try.
     private(set) var revision: Int = 0

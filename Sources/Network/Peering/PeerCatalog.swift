@@ -6,7 +6,7 @@ package struct PeerCatalog: Sendable, Equatable, Codable {
     package struct Export: Sendable, Hashable, Codable {
         package var name: String
         package var stack: String?
-        /// True without a ready task. An older release never says so.
+        /// True without a ready task.
         package var isUnready: Bool?
 
         package init(name: String, stack: String? = nil) { (self.name, self.stack) = (name, stack) }

@@ -5,7 +5,7 @@ import SwarmModel
 
 /// What `swarmctl doctor` says on a manager about services with a `primary.*` probe.
 ///
-/// The findings belong to the check `routes`, because older clients and managers cannot decode a new one.
+/// The findings belong to the check `routes`, because clients and managers of release 0.5 cannot decode a new one.
 package struct PrimaryChecks {
     private let store: ObjectStore
     private let now: Timestamp

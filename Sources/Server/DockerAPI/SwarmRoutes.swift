@@ -77,7 +77,7 @@ extension EngineRoutes {
         }
     }
 
-    /// Every release of swarmd serves the same version of the API, so this holds for older nodes too.
+    /// Every release of swarmd serves the same version of the API, so this holds for every node.
     private static func withDockerVersion(_ stored: Node) -> Node {
         guard let release = stored.description.engine.engineVersion else { return stored }
         var node = stored

@@ -11,38 +11,35 @@ import Synchronization
 /// The calls between nodes that are no feature's own.
 enum ClusterCall {
     /// The roots that the cluster believes; anybody may ask, and believes only what a join token vouches for.
-    static let roots = NodeCall<Anyone, Void, RootsAnswer>("ca.roots", since: .base, request: .empty, response: .json)
+    static let roots = NodeCall<Anyone, Void, RootsAnswer>("ca.roots", request: .empty, response: .json)
     /// A stranger with a join token asks to become a node.
-    static let enrol = NodeCall<Anyone, EnrolmentRequest, EnrolmentGrant>("ca.enrol", since: .base)
+    static let enrol = NodeCall<Anyone, EnrolmentRequest, EnrolmentGrant>("ca.enrol")
     /// A node whose certificate expired asks for something to sign.
-    static let challenge = NodeCall<Anyone, Void, [UInt8]>(
-        "ca.challenge", since: .base, request: .empty, response: .bytes)
-    static let reenrol = NodeCall<Anyone, ReenrolmentRequest, RenewalGrant>("ca.reenrol", since: .base)
+    static let challenge = NodeCall<Anyone, Void, [UInt8]>("ca.challenge", request: .empty, response: .bytes)
+    static let reenrol = NodeCall<Anyone, ReenrolmentRequest, RenewalGrant>("ca.reenrol")
     /// The same node asks any other for the managers' addresses.
-    static let managers = NodeCall<Anyone, ReenrolmentRequest, [String]>("ca.managers", since: .safeguards)
+    static let managers = NodeCall<Anyone, ReenrolmentRequest, [String]>("ca.managers")
     /// A node asks for a certificate over a new key, in the role that the store gives it.
-    static let renew = NodeCall<StoredNode, RenewalRequest, RenewalGrant>("ca.renew", since: .base)
+    static let renew = NodeCall<StoredNode, RenewalRequest, RenewalGrant>("ca.renew")
     /// A node says what it is and where: after a restart, or on another address.
     static let announce = NodeCall<StoredNode, NodeAnnouncement, Void>(
-        "node.announce", since: .base, request: .json, response: .empty)
+        "node.announce", request: .json, response: .empty)
 
     /// The leader tells a node what it is to believe, and whose certificate it is to show.
-    static let followRoots = NodeCall<AnyManager, WantedRoots, Void>(
-        "ca.follow", since: .base, request: .json, response: .empty)
+    static let followRoots = NodeCall<AnyManager, WantedRoots, Void>("ca.follow", request: .json, response: .empty)
 
     /// A node asks for the keys of the gossip, which change with time.
-    static let gossipKeys = NodeCall<StoredNode, Void, [String]>(
-        "gossip.keys", since: .base, request: .empty, response: .json)
+    static let gossipKeys = NodeCall<StoredNode, Void, [String]>("gossip.keys", request: .empty, response: .json)
 
     /// A manager asks for lines of this node's tasks, in bytes of ``LogCallCodec``; may wait for some.
     static let logs = NodeCall<AnyManager, LogAsk, LogAnswer>(
-        "task.logs", since: .base, isSlow: true,
+        "task.logs", isSlow: true,
         request: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAsk),
         response: CallCoding(encode: LogCallCodec.encode, decode: LogCallCodec.decodeAnswer))
 
-    /// A call of its own, so that an older node refuses a search instead of sending every line.
+    /// The same, for the lines that match a search.
     static let searchLogs = NodeCall<AnyManager, LogAsk, LogAnswer>(
-        "task.logs.search", since: .operations, isSlow: true,
+        "task.logs.search", isSlow: true,
         request: CallCoding(encode: LogSearchCodec.encode, decode: LogSearchCodec.decodeAsk),
         response: CallCoding(encode: LogSearchCodec.encode, decode: LogSearchCodec.decodeAnswer))
 
@@ -109,8 +106,8 @@ struct RenewalRequest: Codable, Sendable {
 struct RenewalGrant: Codable, Sendable {
     var chain: String
     var roots: String
-    /// See ``WantedRoots``; nil from an earlier version.
-    var rootEpoch: UInt64?
+    /// See ``WantedRoots``.
+    var rootEpoch: UInt64
 }
 
 struct ReenrolmentRequest: Codable, Sendable {

@@ -3,7 +3,7 @@ import Store
 import SwarmCore
 import SwarmNode
 
-/// The log's format: the API's types, packed (decision 24). What an earlier version wrote as JSON is still read.
+/// The log's format: the API's types, packed (decision 24). It also reads entries and snapshots in JSON.
 struct PackedObjectCodec: ObjectCodec {
     func encode(_ transaction: Transaction) -> [UInt8] { pack { try Packed.encode(transaction) } }
     func encode(_ store: ObjectStore) -> [UInt8] {

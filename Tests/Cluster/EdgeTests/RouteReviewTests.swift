@@ -74,7 +74,7 @@ struct RouteReviewTests {
         #expect(specs.map(RouteReview.dependsOn) == [false, true, true, true, true])
     }
 
-    @Test mutating func `a plain route needs no certificate, and an older edge keeps redirecting it`() throws {
+    @Test mutating func `a plain route needs no certificate, and an edge without plain HTTP redirects it`() throws {
         #expect(try problems(["http.routers.web.entrypoints": "web"]) == "")
         #expect(label("swarmd-web-plain.entrypoints") == "http")
         #expect(edge.due == [])

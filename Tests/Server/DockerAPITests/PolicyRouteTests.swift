@@ -25,12 +25,10 @@ import Testing
         return await api.call(.POST, "/services/shop_web/update?version=\(version)\(query)", body)
     }
 
-    @Test func `setting a policy reports the services that violate it, and needs feature level 4`() async {
+    @Test func `setting a policy reports the services that violate it`() async {
         #expect(await api.call(.POST, "/services/create", Self.service(mount: "/etc")).status == 201)
-        #expect(api.node.snapshot().featureLevelInUse == .base)
         let answer = await api.call(.POST, "/swarmd/policies/shop", #"{"Level":"baseline"}"#)
         #expect(answer.status == 200 && answer.body.contains("service shop_web [host-path]"))
-        #expect(api.node.snapshot().featureLevelInUse == .security)
         #expect(await api.call(.DELETE, "/services/shop_web").status == 200)
         #expect(await api.call(.POST, "/services/create", Self.service(mount: "/etc")).status == 403)
         #expect(await api.call(.DELETE, "/swarmd/policies/shop").status == 200)

@@ -24,10 +24,7 @@ import Testing
         service.updateStatus = UpdateStatus(state: "updating", message: "canary step 1 of 1: waiting for promotion")
         var task: SwarmTask = SwarmTask(id: "t1", spec: service.spec.taskTemplate, serviceID: "s1", slot: 1)
         (task.nodeID, task.status.state, task.isCanary) = ("n1", .running, true)
-        let level: [StoreObject] = [try? ObjectStore().recordingUse(of: .balancing)].compactMap { action in
-            if case .create(let object)? = action { object } else { nil }
-        }
-        api = TestAPI(objects: level + [.service(service), .task(task), .node(Node(id: "n2"))])
+        api = TestAPI(objects: [.service(service), .task(task), .node(Node(id: "n2"))])
     }
 
     @Test func `the report adds up the counts and names the nodes that did not answer`() async {

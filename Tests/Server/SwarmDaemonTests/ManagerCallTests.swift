@@ -49,7 +49,7 @@ import Testing
                 AssignmentUpdate(
                     session: session, base: .held(attempt: 1), version: 1, delta: AssignmentDelta(), managers: [])))
         var unused = UnusedResources()
-        // An older leader adds no field.
+        // This update has no list.
         unused.receive(.peer(first, from: "leader"))
         #expect(!unused.contains(Self.kinds, in: session))
 

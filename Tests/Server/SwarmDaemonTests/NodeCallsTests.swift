@@ -9,7 +9,7 @@ import Transport
 
 @NodeLoop
 struct NodeCallsTests {
-    private nonisolated static let echo = NodeCall<AnyManager, String, String>("nodes.test.echo", since: .balancing)
+    private nonisolated static let echo = NodeCall<AnyManager, String, String>("nodes.test.echo")
 
     /// Registers the call on these hosts, and returns the identifiers of all nodes.
     private func prepare(_ cluster: MemoryCluster, answering: some Sequence<Int>) throws -> [ObjectID] {
@@ -51,19 +51,6 @@ struct NodeCallsTests {
                 }
                 #expect(await callAll([nodes[2]], from: cluster.hosts[caller]) == ["hello 2"])
             }
-        }
-    }
-
-    @Test func `a node below a call's level is not called`() async throws {
-        try await MemoryCluster.with(managers: 1, workers: 1) { cluster in
-            let nodes = try prepare(cluster, answering: [])
-            let level = FeatureLevel(rawValue: FeatureLevel.newest.rawValue + 1)
-            let newer = NodeCall<AnyManager, String, String>(Self.echo.name, since: level)
-            for host in cluster.hosts { host.node.calls.on(newer) { text, _ throws(SwarmError) in text } }
-            try await cluster.eventually("the worker is up") {
-                !cluster.hosts[0].node.driver.store.isNodeDown(nodes[1])
-            }
-            #expect(await callAll(nodes, from: cluster.hosts[0]) == ["hello", "unimplemented"])
         }
     }
 }

@@ -85,7 +85,7 @@ package struct VolumeBackupList: Sendable, Codable, Equatable {
         package var otherVolume: String?
         package var error: String?
         package var warning: String?
-        /// Such as `schedule of db` or `on request`; nil for a snapshot of release 0.3.
+        /// Such as `schedule of db` or `on request`; nil for a snapshot without a series tag.
         package var series: String?
         package var isPinned: Bool?
         /// The shorter `backup.keep` that would remove it.

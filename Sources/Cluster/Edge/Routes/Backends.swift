@@ -6,7 +6,7 @@ package struct Backends: Sendable, Equatable {
     package var canaries: [IPv4Address]
     package var canaryShare: Share
     package var virtualIP: IPv4Address?
-    /// The ports to which the edge connects in each task's version. A leader of an earlier release sends none.
+    /// The ports to which the edge connects in each task's version.
     package var ports: [IPv4Address: [UInt16]] = [:]
 
     package init(

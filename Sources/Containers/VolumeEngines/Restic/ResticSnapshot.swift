@@ -43,7 +43,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     var history: String? { value("history") }
     /// The same for the snapshots that one backup has made at one moment.
     package var operation: String? { value("operation") }
-    /// Nil for release 0.3's snapshots, which no retention removes.
+    /// Nil for a snapshot without a series tag, which no retention removes.
     package var series: BackupSeries? {
         guard let service = value("schedule") ?? value("request"), let target = value("target") else { return nil }
         return BackupSeries(service: service, isScheduled: value("schedule") != nil, target: target)

@@ -3,7 +3,7 @@ import SwarmModel
 
 /// The order in which a repository's snapshots were made. Their dates do not tell, because a clock can be wrong.
 ///
-/// Each snapshot has a sequence number. Those of earlier releases have none, and take their place by their date. A new
+/// Each new snapshot gets a sequence number. Snapshots that lack one take their place by their date. A new
 /// snapshot names those of them that are dated after it, and so comes after them all the same.
 package enum SnapshotOrder {
     /// Clocks of nodes may differ by this much without a warning.

@@ -45,7 +45,7 @@ struct SwarmChecks {
     private func silentNodes(_ check: String) -> CISFinding? {
         .listing(
             facts.nodeNames { $0 == nil }, check, .manual, "nodes that did not report their addresses",
-            remedy: "start or upgrade swarmd on them, and run the check again")
+            remedy: "start swarmd on them, and run the check again")
     }
 
     private var encryption: [CISFinding] {

@@ -71,14 +71,7 @@ package struct ClusterReport {
     }
 
     private func unreachable(_ node: ObjectID, _ failure: SwarmError) -> Difference {
-        guard failure.code != .unimplemented else {
-            var difference = Difference(
-                .nodes, id: "", "not checked, because this release of swarmd cannot take part",
-                remedy: "upgrade swarmd there")
-            difference.status = .note
-            return difference
-        }
-        return Difference(
+        Difference(
             .nodes, id: "", (store.isUp(node) ? "no response" : "the node is down") + ": \(failure)",
             remedy: "run `swarmctl doctor` on that machine; if it is gone for good, run `swarmctl node rm \(node)`")
     }

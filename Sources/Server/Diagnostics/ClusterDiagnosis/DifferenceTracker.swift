@@ -75,7 +75,7 @@ package struct DifferenceTracker<Subject: Sendable & Hashable>: Sendable {
             state.isFinal = observation.differences.isEmpty
         case .failure(let error):
             (state.failure, state.since) = (error, state.since ?? round.end)
-            state.isFinal = error.code == .unimplemented
+            state.isFinal = false
         }
         if let since = state.since, round.start >= since + wait { state.isFinal = true }
         states[subject] = state

@@ -75,8 +75,6 @@ extension Explanation {
 
     private static func cause(_ error: SwarmError, _ output: Output) -> String {
         switch error.code {
-        case .unimplemented:
-            "node \(output.node) runs an older swarmd. Try `swarmctl service logs \(output.taskID)`."
         case .notFound: "the container is no longer on node \(output.node)."
         case .deadlineExceeded: "node \(output.node) did not respond in time."
         case .unavailable: "node \(output.node) cannot be reached."

@@ -34,7 +34,7 @@ struct AddressCensus {
     }
 
     private(set) var gaps: [Gap] = []
-    /// The ports with an address of which some node has not reported yet, or never will because of its release.
+    /// The ports with an address of which some node has not reported yet.
     private(set) var unknown: [PortConfig] = []
     private var count: Int = 0
 

@@ -15,10 +15,8 @@ package final class RequestNotes: Sendable {
 
     package struct Content: Sendable {
         package var object: Object?
-        /// What the handler submitted to the leader.
+        /// What the handler submitted to the leader, which puts the request's author into its log entry.
         package var request: ControlRequest?
-        /// Whether the leader puts the request's author into its log entry.
-        package var isInLog = false
         /// What the handler was asked to create a container from.
         package var container: ContainerSpec?
         /// The response begins before the work is done, so its status does not tell the result.

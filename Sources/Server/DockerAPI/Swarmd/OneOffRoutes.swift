@@ -28,7 +28,7 @@ struct OneOffRoutes: Sendable {
         let job: OneOffJob = try OneOffJob(
             try await request.decode(OneOffCommand.self), of: service, id: Identifier.random(using: &generator),
             in: store)
-        let creation: ControlRequest = .createService(job.spec, registryAuth: service.withBoundLogins.registryAuth)
+        let creation: ControlRequest = .createService(job.spec, registryAuth: service.registryAuth)
         guard case .created(let id, let warnings) = try await node.submit(creation, as: request.principal) else {
             return Response(.internalServerError)
         }

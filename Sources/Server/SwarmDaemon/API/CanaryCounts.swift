@@ -7,8 +7,7 @@ import SwarmNode
 
 /// Collects the nodes' counts of new connections to the two versions of a service.
 enum CanaryCounts {
-    private static let call = NodeCall<AnyManager, Question, CanaryConnections>(
-        "nodes.canary.counts", since: .balancing)
+    private static let call = NodeCall<AnyManager, Question, CanaryConnections>("nodes.canary.counts")
     private static let timeout: Duration = .seconds(2)
     private static let totalTimeout: Duration = .seconds(5)
 

@@ -10,8 +10,7 @@ import SwarmNode
 /// Gives the authenticator the swarm's tokens and certificate roles: from the store, or on a worker from a manager.
 struct NodeAccess: Sendable {
     /// A node sends the version of its table. The answer is the table, or empty if that version is current.
-    static let call = NodeCall<StoredNode, [UInt8], [UInt8]>(
-        "access.table", since: .security, request: .bytes, response: .bytes)
+    static let call = NodeCall<StoredNode, [UInt8], [UInt8]>("access.table", request: .bytes, response: .bytes)
     private static let refreshInterval: Duration = .seconds(5)
 
     let authenticator: Authenticator
@@ -55,13 +54,8 @@ struct NodeAccess: Sendable {
                 ? SwarmError(.unavailable, SwarmText.locked)
                 : SwarmError(.unauthenticated, "this node is not part of a swarm")
         }
-        do {
-            let answer = try await ManagerClient(driver: driver).call(call, Array(known.contents.version.utf8))
-            return answer.isEmpty ? known : AccessTable(try ClusterCall.decode(AccessTable.Contents.self, answer))
-        } catch {
-            guard error.code == .unimplemented else { throw error }
-            throw SwarmError(.unauthenticated, "the swarm's managers are too old to have tokens")
-        }
+        let answer = try await ManagerClient(driver: driver).call(call, Array(known.contents.version.utf8))
+        return answer.isEmpty ? known : AccessTable(try ClusterCall.decode(AccessTable.Contents.self, answer))
     }
 }
 

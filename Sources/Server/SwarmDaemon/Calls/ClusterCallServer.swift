@@ -1,7 +1,6 @@
 import ClusterSecurity
 import Logging
 import SwarmCore
-import SwarmModel
 import Transport
 
 /// The table of the calls that this node answers. It checks each caller against the call's declaration.
@@ -9,7 +8,6 @@ import Transport
 final class ClusterCallServer {
     struct Entry: Sendable {
         let caller: any PermittedCaller.Type
-        let level: FeatureLevel
         let isSlow: Bool
         fileprivate let run: @NodeLoop ([UInt8], CallOrigin) async throws(SwarmError) -> [UInt8]
     }
@@ -28,7 +26,7 @@ final class ClusterCallServer {
         _ handler: @escaping @Sendable (Request, Caller) async throws(SwarmError) -> Response
     ) {
         assert(entries[call.name] == nil, "two calls are named \(call.name)")
-        entries[call.name] = Entry(caller: Caller.self, level: call.level, isSlow: call.isSlow) {
+        entries[call.name] = Entry(caller: Caller.self, isSlow: call.isSlow) {
             [driver] body, origin throws(SwarmError) in
             let caller: Caller = try await Caller(of: call.name, from: origin, driver)
             return try await call.answer(body) { request throws(SwarmError) in try await handler(request, caller) }

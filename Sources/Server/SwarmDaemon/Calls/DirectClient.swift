@@ -15,18 +15,13 @@ struct DirectClient {
         timeout: Duration?
     ) async throws(SwarmError) -> Response {
         try call.response.decode(
-            await send(call.encode(request), since: call.level, to: route, needsManager: needsManager, timeout: timeout)
-        )
+            await send(call.encode(request), to: route, needsManager: needsManager, timeout: timeout))
     }
 
     func send(
-        _ call: PeerCall, since level: FeatureLevel, to route: PeerRoute, needsManager: Bool, timeout: Duration?
+        _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
     ) async throws(SwarmError) -> [UInt8] {
         guard let links = driver.session?.links else { throw SwarmError(.unavailable, SwarmText.notMember) }
-        // An older node would log the call, and an older worker would refuse it as one that needs a manager.
-        guard supports(level, route.nodeID) || driver.store.isNodeDown(route.nodeID) else {
-            throw ClusterCallServer.unimplemented(call.name)
-        }
         return try await links.call(call, to: route, needsManager: needsManager, timeout: timeout)
     }
 
@@ -35,12 +30,6 @@ struct DirectClient {
             throw SwarmError(.unavailable, SwarmText.notMember)
         }
         return session.complete(machine.route(to: node))
-    }
-
-    /// False only if the node is known to be below the level. Gossip tells of an upgrade before the store does.
-    func supports(_ level: FeatureLevel, _ node: ObjectID) -> Bool {
-        let stored: FeatureLevel? = driver.store.nodes[node]?.description.featureLevel
-        return stored ?? .base >= level || driver.machine?.advertisedLevels[node] ?? stored ?? .newest >= level
     }
 }
 

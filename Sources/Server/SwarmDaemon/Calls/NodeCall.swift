@@ -1,5 +1,4 @@
 import SwarmCore
-import SwarmModel
 import Transport
 
 /// The one declaration of a call between nodes. `Caller` says who may make it, and is what its handler learns of them.
@@ -8,22 +7,20 @@ import Transport
 struct NodeCall<Caller: PermittedCaller, Request: Sendable, Response: Sendable>: Sendable {
     /// On the wire, so it never changes. See ``NodeCalls/prefix``.
     let name: String
-    /// Nodes below this level do not have the call.
-    let level: FeatureLevel
     /// Whether the answer may wait or be large. Such calls have limits of their own, and so delay no others.
     let isSlow: Bool
     let request: CallCoding<Request>
     let response: CallCoding<Response>
 
-    init(
-        _ name: String, since level: FeatureLevel, isSlow: Bool = false, request: CallCoding<Request>,
-        response: CallCoding<Response>
-    ) {
-        (self.name, self.level, self.isSlow, self.request, self.response) = (name, level, isSlow, request, response)
+    init(_ name: String, isSlow: Bool = false, request: CallCoding<Request>, response: CallCoding<Response>) {
+        self.name = name
+        self.isSlow = isSlow
+        self.request = request
+        self.response = response
     }
 
-    init(_ name: String, since level: FeatureLevel) where Request: Codable, Response: Codable {
-        self.init(name, since: level, request: .json, response: .json)
+    init(_ name: String) where Request: Codable, Response: Codable {
+        self.init(name, request: .json, response: .json)
     }
 
     func encode(_ value: Request) throws(SwarmError) -> PeerCall {

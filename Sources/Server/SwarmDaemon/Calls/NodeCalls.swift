@@ -10,13 +10,13 @@ import Transport
 /// A worker behind NAT is reachable only over the connection that it opened, so other managers relay calls to it.
 @NodeLoop
 final class NodeCalls {
-    /// Only calls whose names start with this are relayed. Older releases let only managers make them.
+    /// Only calls whose names start with this are relayed.
     nonisolated static let prefix = "nodes."
     /// Calls in progress for one ``callAll(_:on:timeout:totalTimeout:request:)``. A connection admits 64.
     private nonisolated static let maximumConcurrentCalls = 24
     private static let maximumRelays = 3
     private static let maximumRelayTimeout: Duration = .seconds(60)
-    private static let relay = NodeCall<AnyManager, RelayRequest, RelayResponse>("nodes.relay", since: .balancing)
+    private static let relay = NodeCall<AnyManager, RelayRequest, RelayResponse>("nodes.relay")
 
     private struct RelayRequest: Codable, Sendable {
         var node: ObjectID
@@ -137,10 +137,8 @@ final class NodeCalls {
         _ call: PeerCall, to node: ObjectID, timeout: Duration
     ) async throws(SwarmError) -> [UInt8] {
         if node == driver.nodeID { return try await answerLocally(call, timeout: timeout).get() }
-        // A newer manager may have this node relay a call that it does not know.
-        let (client, level) = (DirectClient(driver: driver), server.entries[call.name]?.level ?? Self.relay.level)
-        return try await client.send(
-            call, since: level, to: client.route(to: node), needsManager: false, timeout: timeout)
+        let client = DirectClient(driver: driver)
+        return try await client.send(call, to: client.route(to: node), needsManager: false, timeout: timeout)
     }
 
     /// Returns after the timeout even if the handler does not.

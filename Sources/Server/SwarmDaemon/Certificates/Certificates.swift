@@ -104,7 +104,7 @@ final class Certificates {
     private func accept(_ grant: RenewalGrant, _ key: P256PrivateKey, _ session: SwarmSession) throws(SwarmError) {
         let trust = try TrustBundle(pem: Array(grant.roots.utf8), clusterID: session.identity.principal.clusterID)
         let renewed = try session.identity.renewed(key: key, chain: CertificateText.parse(grant.chain), trust: trust)
-        let effects = receive(.granted(renewed.summary, rootEpoch: grant.rootEpoch ?? 0))
+        let effects = receive(.granted(renewed.summary, rootEpoch: grant.rootEpoch))
         guard effects != [.reject] else {
             throw SwarmError(
                 .failedPrecondition,
@@ -112,7 +112,7 @@ final class Certificates {
         }
         guard effects == [.install] else { return }
         try install(renewed, in: session)
-        raiseRootEpoch(of: session, to: grant.rootEpoch ?? 0)
+        raiseRootEpoch(of: session, to: grant.rootEpoch)
         _ = receive(.installed)
         context.logger.info(
             "node certificate renewed",

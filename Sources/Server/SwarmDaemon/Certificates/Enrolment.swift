@@ -45,8 +45,7 @@ final class Enrolment {
             nodeID: Identifier.random(using: &generator), role: role == .manager ? "manager" : "worker",
             availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
             address: advertised.isEmpty ? host : advertised)
-        // Older releases would not try again.
-        if await !queue.waitForPlace(for: join.nodeID), join.description.featureLevel >= .verification {
+        guard await queue.waitForPlace(for: join.nodeID) else {
             throw SwarmError(.notLeader, "the manager is busy with other joins; try again")
         }
         var certificate = try await issuer.issue(request, to: join.nodeID, by: cluster, role: join.role)

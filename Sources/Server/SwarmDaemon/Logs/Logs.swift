@@ -122,9 +122,6 @@ final class Logs {
         if node == machine.nodeID { return .success(await readLocally(ask)) }
         do throws(SwarmError) {
             let kind = ask.search == nil ? ClusterCall.logs : ClusterCall.searchLogs
-            guard DirectClient(driver: driver).supports(kind.level, node) else {
-                throw SwarmError(.unimplemented, "its release cannot search logs; upgrade it")
-            }
             let call = try kind.encode(ask)
             let route = session.complete(machine.route(to: node))
             let waits = ask.patience > .zero

@@ -12,13 +12,12 @@ extension PeerField where Value == NodeLoad {
 
 /// Measures this node's load, adds it to heartbeats, and keeps the loads that other nodes report to this leader.
 ///
-/// Releases that do not know the field ignore it and send none. The scheduler counts such a node as average.
+/// The scheduler counts a node that has reported no load as average.
 @NodeLoop
 final class NodeLoadExchange {
     /// CPU use is the mean over this time, and a heartbeat carries each measurement once.
     private static let interval: Duration = .seconds(5)
-    private nonisolated static let call = NodeCall<AnyManager, Bool, [ObjectID: NodeLoad]>(
-        "nodes.placement.loads", since: .automation)
+    private nonisolated static let call = NodeCall<AnyManager, Bool, [ObjectID: NodeLoad]>("nodes.placement.loads")
 
     private let context: NodeContext
     private var table = NodeLoadTable()

@@ -13,7 +13,7 @@ extension PeerField where Value == [String] {
 /// Tells workers which features the swarm does not use, so that a new leader is not asked about them by every node.
 ///
 /// The first update of a session carries the list. Heartbeat answers repeat it while any kind is in use, for a node
-/// that has missed the notification. A kind counts as used unless the leader lists it, which older releases never do.
+/// that has missed the notification. A kind counts as used unless the leader lists it.
 struct UnusedResources: Sendable {
     private static let kinds: [String] = [ImagePolicy.kind, PeerRecord.kind, PeerCrossSignature.kind]
 

@@ -36,15 +36,12 @@ struct ClusterReportTests {
                 """)
     }
 
-    @Test func `an old node is a note, and a silent one is one problem`() {
-        let (old, silent): (Round, Round) = (
-            .failure(SwarmError(.unimplemented, "")), .failure(SwarmError(.unavailable, "refused"))
-        )
-        let report = report(["n1": seen(), "n2": old, "n3": silent], paths: [NodePath(from: "n1", to: "n3"): silent])
-        #expect(report.findings.map(\.status) == [.problem, .note, .ok])
+    @Test func `a silent node is one problem`() {
+        let silent: Round = .failure(SwarmError(.unavailable, "refused"))
+        let report = report(["n1": seen(), "n3": silent], paths: [NodePath(from: "n1", to: "n3"): silent])
+        #expect(report.findings.map(\.status) == [.problem, .ok])
         #expect(report.findings[0].message == "node3: no response: refused")
-        #expect(report.findings[1].message.hasPrefix("node2: not checked"))
-        #expect(report.findings[2].message.hasSuffix("on 1 node"))
+        #expect(report.findings[1].message.hasSuffix("on 1 node"))
     }
 
     @Test func `the findings of one check are limited`() {

@@ -46,8 +46,7 @@ struct DifferenceTrackerTests {
         #expect(settle(silence, silence, seen("a")) == (["a"], 6))
     }
 
-    @Test func `a silent node is reported after the wait, and an old one at once`() {
+    @Test func `a silent node is reported after the wait`() {
         #expect(settle(silence) == (["no response"], 4))
-        #expect(settle(.failure(SwarmError(.unimplemented, "old"))) == (["old"], 1))
     }
 }

@@ -154,7 +154,7 @@ struct RestartTests {
     }
 
     @Test(arguments: [
-        (SwarmError.Code.unimplemented, "runs an older swarmd"), (.deadlineExceeded, "did not respond in time"),
+        (SwarmError.Code.deadlineExceeded, "did not respond in time"),
         (.unavailable, "cannot be reached"), (.notFound, "no longer on node node1"),
     ])
     func `missing evidence is explained`(code: SwarmError.Code, text: String) throws {

@@ -100,12 +100,8 @@ struct UpdateTests {
         try blocked.update { $0.updateConfig = UpdateConfig(order: "start-first") }
         let finding = try blocked.finding("no-suitable-node")
         #expect(finding.severity == .problem && finding.remedies[0].contains("--update-order stop-first"))
-        var older = delayed
         try delayed.update()
         #expect(try delayed.explain().mentions("waits for the previous task to stop"))
-        try older.changeNode("id-node1") { $0.description.featureLevel = .automation }
-        try older.update()
-        #expect(try older.finding("no-suitable-node").severity == .waiting)
     }
 
     @Test func `a canary starts, holds and awaits promotion, and its tasks are marked`() throws {

@@ -163,14 +163,18 @@ struct VerdictTests {
         #expect(finding.remedies.map { $0.contains("swarmctl service rm old") } == [true])
     }
 
-    @Test func `a new target is warned of where start-first cannot hide it from older nodes`() {
-        let old = ServiceSpec(endpointSpec: EndpointSpec(ports: [PortConfig(targetPort: 80, publishedPort: 8080)]))
-        var new = old
-        new.endpointSpec?.ports?[0].targetPort = 81
+    @Test(arguments: [1, VersionTargets.maximumCount + 1])
+    func `new targets are warned of where they are too many for start-first to hide`(count: Int) {
+        func spec(target: UInt32) -> ServiceSpec {
+            let ports = (0..<UInt32(count)).map { PortConfig(targetPort: target, publishedPort: 8080 + $0) }
+            return ServiceSpec(endpointSpec: EndpointSpec(ports: ports))
+        }
+        let old = spec(target: 80)
+        var new = spec(target: 81)
         #expect(TargetChange.warning(from: old, to: new) == nil)
         new.updateConfig = UpdateConfig(order: "start-first")
-        #expect(TargetChange.warning(from: old, to: new) == nil)
-        #expect(TargetChange.warning(from: old, to: new, at: .mesh)?.contains("8080/tcp now leads to port 81") == true)
+        let warning = TargetChange.warning(from: old, to: new)
+        #expect(count == 1 ? warning == nil : warning?.contains("8080/tcp now leads to port 81") == true)
     }
 
     @Test mutating func `a canary waits for the stable version's ports`() throws {

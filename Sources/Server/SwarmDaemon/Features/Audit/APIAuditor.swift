@@ -35,7 +35,7 @@ struct APIAuditor: RequestAuditor {
             return outcome.response
         }
         // Pruning also removes this node's own networks.
-        if content.isInLog, pattern != "/networks/prune" { return outcome.response }
+        if content.request != nil, pattern != "/networks/prune" { return outcome.response }
         guard content.reportsInBody, case .stream(let produce) = outcome.response.body else {
             await add(attempt, outcome, content)
             return outcome.response

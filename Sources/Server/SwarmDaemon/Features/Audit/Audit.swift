@@ -6,7 +6,6 @@ import Store
 import SwarmCore
 import SwarmModel
 import SwarmNode
-import Synchronization
 
 /// The node's part in the audit log: passes its events to the writer, and keeps the writer and the replication going.
 @NodeLoop
@@ -25,8 +24,6 @@ final class Audit: DaemonFeature {
     private var commits = CommitTracker()
     /// The generation of the session whose swarm the writer knows.
     private var generation: Int?
-    /// Whether every manager would put the author into a change's log entry if it led.
-    private nonisolated let areManagersCurrent = Atomic(false)
 
     init(_ node: NodeParts) {
         (context, driver, writer) = (node.context, node.driver, AuditWriter(node.context))
@@ -62,7 +59,6 @@ final class Audit: DaemonFeature {
     private func followSession() {
         guard generation != driver.generation, let principal = driver.session?.identity.principal else { return }
         (generation, commits) = (driver.generation, CommitTracker())
-        areManagersCurrent.store(false, ordering: .relaxed)
         writer.inbox.add(.entered(swarmID: principal.clusterID, nodeID: principal.nodeID))
     }
 
@@ -83,7 +79,7 @@ final class Audit: DaemonFeature {
         add(record)
     }
 
-    /// Tells the request's record what is submitted, and whether the log entry will hold a record instead.
+    /// Tells the request's record what is submitted. If that succeeds, its log entry holds the record instead.
     nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal {
         switch request {
         case .initializeSwarm: break
@@ -92,16 +88,9 @@ final class Audit: DaemonFeature {
             guard let notes = RequestNotes.current else { break }
             // What the daemon submits on the way has no author, so the request still needs a record of its own.
             if (try? LeaderCommand(request))?.isAudited == false { break }
-            let isInLog = areManagersCurrent.load(ordering: .relaxed) ? true : await isLeaderCurrent()
-            notes.change { ($0.request, $0.isInLog) = (request, isInLog) }
+            notes.change { $0.request = request }
         }
         return principal
-    }
-
-    private func isLeaderCurrent() -> Bool {
-        guard let machine = driver.machine, let leader = machine.leaderID else { return false }
-        let stored = machine.store.nodes[leader]?.description.featureLevel
-        return machine.advertisedLevels[leader] ?? stored ?? .base >= .security
     }
 
     /// The result of leaving stays on this node, so the managers are told beforehand.
@@ -144,10 +133,6 @@ final class Audit: DaemonFeature {
     /// Retries what could not be written or reported, and writes the counts of a flood.
     private func maintain() async {
         while await context.clock.tick(every: LocalNode.maintenanceInterval) {
-            let older = driver.store.nodes.count {
-                $0.spec.role == "manager" && $0.description.featureLevel < .security
-            }
-            areManagersCurrent.store(driver.isManager && older == 0, ordering: .relaxed)
             replication.report(revision: await writer.drain())
         }
     }

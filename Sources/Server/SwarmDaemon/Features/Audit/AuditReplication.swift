@@ -13,8 +13,8 @@ import Transport
 @NodeLoop
 final class AuditReplication {
     static let reportCall = NodeCall<AnyNode, Page, AuditCoverage>(
-        "audit.report", since: .security, request: .json(maximumBytes: 4 * pageBytes), response: .json)
-    static let fetchCall = NodeCall<AnyManager, AuditCoverage, Page>("audit.fetch", since: .security)
+        "audit.report", request: .json(maximumBytes: 4 * pageBytes), response: .json)
+    static let fetchCall = NodeCall<AnyManager, AuditCoverage, Page>("audit.fetch")
 
     private nonisolated static let pageBytes = 512 << 10
     /// The most pages of one exchange. The next one continues.
@@ -95,8 +95,7 @@ final class AuditReplication {
             let limit = known == nil ? 1 : Self.pageBytes
             let lines = await writer.lines(missingFrom: known ?? AuditCoverage(), of: isOwn, limit: limit)
             if lines.isEmpty { return true }
-            guard supportsAudit(manager.nodeID),
-                let answer: AuditCoverage = try? await call(Self.reportCall, Page(lines: lines), on: manager),
+            guard let answer: AuditCoverage = try? await call(Self.reportCall, Page(lines: lines), on: manager),
                 answer != known
             else { return false }
             acknowledged[manager.nodeID] = answer
@@ -119,7 +118,6 @@ final class AuditReplication {
     }
 
     private func fetch(from manager: PeerRoute, until deadline: Instant) async -> Bool {
-        guard supportsAudit(manager.nodeID) else { return false }
         let generation = driver.generation
         var former: AuditCoverage?
         for _ in 0..<Self.pagesMax where context.clock.now() < deadline {
@@ -174,11 +172,6 @@ final class AuditReplication {
         guard driver.isManager else { return routes }
         let store = driver.store
         return routes.filter { store.nodes[$0.nodeID]?.spec.role == "manager" }
-    }
-
-    /// An older release would log every call that it does not know.
-    private func supportsAudit(_ manager: ObjectID) -> Bool {
-        driver.machine != nil && DirectClient(driver: driver).supports(Self.reportCall.level, manager)
     }
 
     private func call<Caller, Request, Response>(

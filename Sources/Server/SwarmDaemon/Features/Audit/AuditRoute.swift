@@ -78,8 +78,8 @@ enum AuditRoute {
         let managers = audit.driver.store.nodes.sorted.filter { $0.spec.role == "manager" }.map(\.id)
         let incomplete = managers.filter { $0 != ownID && !completed.contains($0) }
         guard !incomplete.isEmpty else { return nil }
-        return "the newest records may be missing: these managers are unreachable, run an older release, or have more "
-            + "to send: \(incomplete.joined(separator: ", "))"
+        return "the newest records may be missing: these managers are unreachable or have more to send: "
+            + incomplete.joined(separator: ", ")
     }
 
     /// Sends what was added after the cursor, and returns the new cursor.

@@ -13,8 +13,7 @@ import Telemetry
 @NodeLoop
 final class AutoscaleDriver: DaemonFeature {
     nonisolated static let settings: [DaemonSetting] = PrometheusSettingRows.rows
-    private static let statusCall = NodeCall<AnyManager, [ObjectID], [AutoscaleStatus]>(
-        "nodes.autoscale.status", since: .automation)
+    private static let statusCall = NodeCall<AnyManager, [ObjectID], [AutoscaleStatus]>("nodes.autoscale.status")
     private static let statusTimeout: Duration = .seconds(3)
     /// For all nodes of one round.
     private static let samplingTimeout: Duration = .seconds(10)

@@ -8,7 +8,7 @@ import SwarmNode
 
 /// Answers the autoscaler's call for the usage and the open connections of this node's tasks.
 struct TaskSampler: Sendable {
-    static let call = NodeCall<AnyManager, SampleRequest, NodeSamples>("nodes.autoscale.samples", since: .automation)
+    static let call = NodeCall<AnyManager, SampleRequest, NodeSamples>("nodes.autoscale.samples")
     /// How long the leader waits for one node.
     static let timeout: Duration = .seconds(3)
     /// No further task's connections are counted after this long, so that the others arrive in time.

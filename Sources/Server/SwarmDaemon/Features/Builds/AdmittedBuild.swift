@@ -32,8 +32,6 @@ struct AdmittedBuild: Sendable {
             labels: options.stack.map { [StackLabel.namespace: $0] } ?? [:],
             image: options.remote.flatMap { try? GitSource($0).shown } ?? "")
         let store = try await Self.store(for: principal, api)
-        // Older nodes could not fetch the image, so its tasks would fail there.
-        try store?.require(Feature("building an image", level: .automation))
         let ownership = store.flatMap { store in options.stack.map { ImageOwnership(stack: $0, in: store) } }
         var policy = try store.map { try Self.policy(of: options.stack, for: principal, in: $0) }
         policy?.takenNames = options.names.filter { ownership?.isTaken($0) == true }

@@ -7,7 +7,7 @@ import SwarmNode
 
 /// Gives the dashboard's routes the store and the other nodes' answers, and answers other managers' calls for usage.
 struct NodeDashboardSource: DashboardSource {
-    private static let usageCall = NodeCall<AnyManager, Bool, NodeCounters>("nodes.usage.counters", since: .security)
+    private static let usageCall = NodeCall<AnyManager, Bool, NodeCounters>("nodes.usage.counters")
     private static let timeout: Duration = .seconds(3)
     /// Shorter than the time between two samples.
     private static let totalTimeout: Duration = .seconds(4)

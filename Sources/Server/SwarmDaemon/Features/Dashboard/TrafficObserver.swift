@@ -7,7 +7,7 @@ import SwarmModel
 
 /// Answers a manager that draws the map, from conntrack. It does nothing until one asks.
 actor TrafficObserver {
-    static let call = NodeCall<AnyManager, Bool, NodeTraffic>("nodes.traffic.connections", since: .security)
+    static let call = NodeCall<AnyManager, Bool, NodeTraffic>("nodes.traffic.connections")
     /// A network is read at most this often, however many managers ask.
     private static let lifetime: Duration = .seconds(2)
     /// One call starts no further reading after this long. The next call goes on with the oldest network.

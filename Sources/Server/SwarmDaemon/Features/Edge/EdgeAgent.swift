@@ -12,7 +12,7 @@ import SwarmNode
 @NodeLoop
 final class EdgeAgent {
     nonisolated static let problemsCall = NodeCall<AnyManager, Void, [String: String]>(
-        "nodes.edge.problems", since: .teams, isSlow: true, request: .empty, response: .json)
+        "nodes.edge.problems", isSlow: true, request: .empty, response: .json)
 
     private let context: NodeContext
     private let view: NodeView

@@ -70,7 +70,6 @@ struct EdgeRoutes: Sendable {
 
     private func configure(_ body: EdgeSettingsRequest, as principal: Principal) async throws -> EdgeChange {
         let objects: ObjectStore = try await api.read()
-        try objects.require(Feature("the edge", level: .teams))
         let stored: CustomResource? = objects.resource(ofKind: EdgeSettings.kind, named: EdgeSettings.name)
         let old: EdgeSettings? = try stored?.spec.payload(as: EdgeSettings.self)
         var settings: EdgeSettings = try old ?? .generate()

@@ -10,7 +10,7 @@ import SwarmNode
 @NodeLoop
 final class EdgeStore {
     private static let call = NodeCall<StoredNode, EdgeTable.Summary, EdgeTable.Difference>(
-        "edge.table", since: .teams, isSlow: true, request: .json(maximumBytes: 4 << 20), response: .json)
+        "edge.table", isSlow: true, request: .json(maximumBytes: 4 << 20), response: .json)
     /// The longest wait for a change. Expiry and snapshots change the state without a commit.
     static let refreshInterval: Duration = .seconds(10)
     private static let maximumWrites: Int = 5

@@ -9,8 +9,7 @@ import SwarmNode
 
 /// `GET /swarmd/encryption` and `POST /swarmd/encryption/rotate`. Any manager passes them to the leader.
 enum EncryptionRoutes {
-    private static let call = NodeCall<AnyManager, Question, EncryptionStatus>(
-        "nodes.encryption.status", since: .security)
+    private static let call = NodeCall<AnyManager, Question, EncryptionStatus>("nodes.encryption.status")
     private static let timeout: Duration = .seconds(15)
 
     /// Naming the generation to replace makes it safe to receive the call twice.

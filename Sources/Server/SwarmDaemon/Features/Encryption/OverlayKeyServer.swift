@@ -11,7 +11,7 @@ import SwarmNode
 /// Nodes with encrypted networks keep one call open, which is answered when the ``KeyDirectory`` changes.
 @NodeLoop
 final class OverlayKeyServer {
-    nonisolated static let call = NodeCall<AnyNode, KeyRequest, KeyUpdate>("encryption.keys", since: .security)
+    nonisolated static let call = NodeCall<AnyNode, KeyRequest, KeyUpdate>("encryption.keys")
     /// A call is answered after this long, even without news.
     nonisolated static let pollTime: Duration = .seconds(10)
     /// All nodes that are up report to a new leader within this time.

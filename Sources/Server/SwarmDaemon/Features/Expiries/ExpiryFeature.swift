@@ -16,7 +16,7 @@ import Telemetry
 /// Gathers the list of all that expires, and adds what no other feature contributes.
 final class ExpiryFeature: DaemonFeature {
     private nonisolated static let call = NodeCall<AnyManager, EmptyObject, ExpiryList>(
-        "nodes.expiries", since: .safeguards, isSlow: true, request: .json, response: .json)
+        "nodes.expiries", isSlow: true, request: .json, response: .json)
 
     private let context: NodeContext
     private let view: NodeView

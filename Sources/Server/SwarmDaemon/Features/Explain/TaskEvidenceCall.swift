@@ -7,7 +7,7 @@ import SwarmNode
 
 /// Fetches tasks' health results and last log lines from their nodes.
 enum TaskEvidenceCall {
-    private static let call = NodeCall<AnyManager, Request, TaskEvidence>("nodes.explain.task", since: .security)
+    private static let call = NodeCall<AnyManager, Request, TaskEvidence>("nodes.explain.task")
     private static let timeout: Duration = .seconds(3)
     /// Holds the most lines that can be asked for, at the 16 KiB that a log record can have.
     private static let maximumLogBytes = 2 << 20

@@ -13,7 +13,7 @@ struct ExternalEndpointsRoute: DaemonFeature {
     private struct Query: Codable, Sendable { var serviceID: ObjectID }
 
     private nonisolated static let call = NodeCall<AnyManager, Query, [ExternalEndpointReport.Verdict]>(
-        "nodes.external.verdicts", since: .balancing)
+        "nodes.external.verdicts")
 
     private let monitor: ReadinessMonitor
 

@@ -6,7 +6,7 @@ import SwarmNode
 /// Loads and saves the files of `persist.file` in the swarm's store. A worker calls a manager for that.
 @NodeLoop
 struct PersistedFileCalls {
-    private static let call = NodeCall<StoredNode, Query, Response>("task.file", since: .automation)
+    private static let call = NodeCall<StoredNode, Query, Response>("task.file")
     private static let timeout: Duration = .seconds(5)
 
     private struct Query: Codable, Sendable {

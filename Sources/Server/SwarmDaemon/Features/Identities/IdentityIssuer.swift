@@ -7,7 +7,7 @@ import SwarmNode
 struct IdentityIssuer: Sendable {
     static let maximumTasks: Int = 32
     private static let call = NodeCall<StoredNode, Query, Answer>(
-        "identity.issue", since: .mesh, request: .json(maximumBytes: 64 << 10), response: .json)
+        "identity.issue", request: .json(maximumBytes: 64 << 10), response: .json)
     private static let timeout: Duration = .seconds(5)
 
     struct Query: Codable, Sendable {

@@ -10,8 +10,7 @@ import SwarmNode
 /// `/swarmd/identity`: the public keys, their rotation, and what each task holds.
 struct IdentityRoutes: Sendable {
     /// It also has the node renew what is of another version.
-    static let call = NodeCall<AnyManager, Question, [ObjectID: TaskIdentities.Report]>(
-        "nodes.identities", since: .mesh)
+    static let call = NodeCall<AnyManager, Question, [ObjectID: TaskIdentities.Report]>("nodes.identities")
 
     struct Question: Codable, Sendable {
         var version: String

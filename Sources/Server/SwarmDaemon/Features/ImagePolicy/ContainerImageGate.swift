@@ -10,7 +10,7 @@ import SwarmNode
 /// A worker has no policies and must not get a scanner's token, so a manager checks the image for it.
 @NodeLoop
 final class ContainerImageGate {
-    private nonisolated static let call = NodeCall<StoredNode, Query, Response>("images.check", since: .security)
+    private nonisolated static let call = NodeCall<StoredNode, Query, Response>("images.check")
     /// A local image has several digests if it was pulled under several.
     private nonisolated static let maximumDigests = 4
 

@@ -15,10 +15,9 @@ import SwarmNode
 @NodeLoop
 final class ImagePolicyPresence {
     /// A node's query to a manager.
-    private static let call = NodeCall<StoredNode, Void, Bool>(
-        "images.policies", since: .security, request: .empty, response: .json)
+    private static let call = NodeCall<StoredNode, Void, Bool>("images.policies", request: .empty, response: .json)
     /// A manager's notification to a node.
-    private static let changed = NodeCall<AnyManager, Bool, Bool>("nodes.image-policies", since: .security)
+    private static let changed = NodeCall<AnyManager, Bool, Bool>("nodes.image-policies")
     private nonisolated static let timeout: Duration = .seconds(2)
     private static let notificationTimeout: Duration = .seconds(5)
     private static let checkInterval: Duration = .seconds(2)
@@ -90,11 +89,7 @@ final class ImagePolicyPresence {
 
     private func query() async throws(SwarmError) -> Bool {
         if driver.isManager { return Self.hasPolicies(in: try await driver.read()) }
-        do { return try await ManagerClient(driver: driver).call(Self.call, ()) } catch {
-            // A swarm with a manager of an older release cannot have a policy.
-            guard error.code == .unimplemented else { throw error }
-            return false
-        }
+        return try await ManagerClient(driver: driver).call(Self.call, ())
     }
 
     private func record(_ exists: Bool) async {

@@ -64,9 +64,6 @@ struct ImagePolicyRoutes: Sendable {
                 "the stack's name must have at most 62 of the characters [a-zA-Z0-9-_.], and end in a letter or digit")
         }
         let store: ObjectStore = try await api.read()
-        if policy.scanner?.onlyWarns == true || policy.scanner?.exemptStack != nil {
-            try store.require(Feature("a scanner that only warns or exempts a stack", level: .safeguards))
-        }
         let change: ResourceRequest
         if let old = store.resource(ofKind: ImagePolicy.kind, named: name) {
             change = .update(id: old.id, version: old.version.index, try .init(name: old.spec.name, policy))

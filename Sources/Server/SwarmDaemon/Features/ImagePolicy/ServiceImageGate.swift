@@ -74,9 +74,10 @@ struct ServiceImageGate: Sendable {
         case .nothing: break
         case .reference: try requirements.checkReference(image)
         case .everything:
+            let auth = registryAuth ?? LoginScope.bind(old?.registryAuth, to: old?.spec)
             _ = try await checker.verify(
-                image, against: requirements, registryAuth: registryAuth ?? old?.withBoundLogins.registryAuth,
-                stack: stack, service: spec.name, for: caller.poolOwner)
+                image, against: requirements, registryAuth: auth, stack: stack, service: spec.name,
+                for: caller.poolOwner)
         }
     }
 
@@ -114,14 +115,16 @@ struct ServiceImageGate: Sendable {
         switch request {
         case .createService(let spec, let auth): return Change(spec: spec, registryAuth: auth)
         case .updateService(let id, _, let spec, let options):
-            guard let old = store.services[id]?.withBoundLogins else { return nil }
-            let previousAuth = old.previousRegistryAuth ?? old.registryAuth
+            guard let old = store.services[id] else { return nil }
+            // A stored login that names no server must not reach the registry of another image.
+            let auth = LoginScope.bind(old.registryAuth, to: old.spec)
+            let previousAuth = LoginScope.bind(old.previousRegistryAuth, to: old.previousSpec) ?? auth
             if options.rollback {
                 return old.previousSpec.map {
                     Change(spec: $0, registryAuth: previousAuth, old: old, canBePinned: false)
                 }
             }
-            let kept = options.registryAuthFrom == "previous-spec" ? previousAuth : old.registryAuth
+            let kept = options.registryAuthFrom == "previous-spec" ? previousAuth : auth
             let given = options.registryAuth.flatMap { $0.isEmpty ? nil : $0 }
             return Change(spec: spec, registryAuth: given ?? kept, old: old)
         default: return nil

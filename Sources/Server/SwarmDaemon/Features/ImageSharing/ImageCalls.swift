@@ -5,25 +5,23 @@ import SwarmModel
 /// The calls with which nodes share images.
 enum ImageCalls {
     /// Any node to a manager: where is the image of one of my tasks?
-    static let locate = NodeCall<AnyNode, Locate, ImageLocation>("images.locate", since: .automation)
+    static let locate = NodeCall<AnyNode, Locate, ImageLocation>("images.locate")
     /// A holder to a manager: may that node have this image?
-    static let authorize = NodeCall<AnyNode, Authorize, Void>(
-        "images.authorize", since: .automation, request: .json, response: .empty)
+    static let authorize = NodeCall<AnyNode, Authorize, Void>("images.authorize", request: .json, response: .empty)
     /// Any node to a manager: must I keep these images?
-    static let removal = NodeCall<AnyNode, ImageRemovalQuery, [String: String]>("images.removal", since: .automation)
+    static let removal = NodeCall<AnyNode, ImageRemovalQuery, [String: String]>("images.removal")
     /// Any node to a manager: which of these images does a service or a revision name?
-    static let uses = NodeCall<AnyNode, ImageUseQuery, [String: ImageUse]>("images.uses", since: .safeguards)
+    static let uses = NodeCall<AnyNode, ImageUseQuery, [String: ImageUse]>("images.uses")
     /// Any node to a holder, or to a manager that relays it. The answer is the bytes themselves.
     static let read = NodeCall<AnyNode, BlobRead, [UInt8]>(
-        "images.read", since: .automation, isSlow: true, request: .json, response: .bytes)
+        "images.read", isSlow: true, request: .json, response: .bytes)
 
     /// A manager to any node: which images do you offer?
-    static let inventory = NodeCall<AnyManager, InventoryRequest, ImageInventory>(
-        "nodes.image-inventory", since: .automation)
+    static let inventory = NodeCall<AnyManager, InventoryRequest, ImageInventory>("nodes.image-inventory")
     /// A manager to any node: what do you have of this image?
-    static let presence = NodeCall<AnyManager, String, ImagePresence>("nodes.image-presence", since: .devices)
+    static let presence = NodeCall<AnyManager, String, ImagePresence>("nodes.image-presence")
     /// The leader to any node: fetch this image. The answer is false while the fetch is in progress.
-    static let copy = NodeCall<AnyManager, String, Bool>("nodes.image-copy", since: .automation)
+    static let copy = NodeCall<AnyManager, String, Bool>("nodes.image-copy")
 
     struct Locate: Codable, Sendable {
         var image: String

@@ -97,14 +97,12 @@ final class ImageDirectory {
         return uses
     }
 
-    /// Asks the nodes that are up for one image, or for all. Nodes of earlier releases offer nothing.
+    /// Asks the nodes that are up for one image, or for all.
     func survey(_ key: ImageKey?, managersOnly: Bool, timeout: Duration = thoroughTimeout) async -> ImageSurvey {
         var nodes: [ImageHolder] = []
         var asked: [ObjectID] = []
         view.store.nodes.forEach { node in
-            guard node.description.featureLevel >= .automation, node.spec.role == "manager" || !managersOnly else {
-                return
-            }
+            guard node.spec.role == "manager" || !managersOnly else { return }
             nodes.append(Self.holder(node))
             if node.status.state != "down" { asked.append(node.id) }
         }

@@ -128,7 +128,6 @@ final class ImageExchange: DaemonFeature, ImagePeers {
             return try await ManagerClient(driver: driver)
                 .call(ImageCalls.removal, removal, timeout: ImageDirectory.thoroughTimeout + Self.margin)
         } catch {
-            guard error.code != .unimplemented else { return [:] }
             // The swarm does not rely on a worker for a tag.
             let names: [String] = removal.removed.map(\.name).filter { ImageKey($0)?.isTag == false }
             let reason: String = "it is in no registry, and no manager could say whether a service needs it (\(error))"

@@ -50,7 +50,7 @@ struct RollbackImageCheck: Sendable {
             options.rollback || options.revision != nil
         else { return nil }
         let store: ObjectStore = await api.snapshot()
-        guard let service = store.services[id]?.withBoundLogins,
+        guard let service = store.services[id],
             let spec = options.rollback ? service.previousSpec : asked,
             let image = Self.image(of: spec), image != Self.image(of: service.spec),
             !store.tasks(ofService: id).contains(where: {
@@ -58,7 +58,9 @@ struct RollbackImageCheck: Sendable {
             })
         else { return nil }
         let login: String? = options.rollback ? service.previousRegistryAuth : options.registryAuth
-        let found: ImageAvailabilityReport = await report(on: spec, login: login ?? service.registryAuth, in: store)
+        // A stored login that names no server must not reach the registry of another image.
+        let present: String? = LoginScope.bind(service.registryAuth, to: service.spec)
+        let found: ImageAvailabilityReport = await report(on: spec, login: login ?? present, in: store)
         guard let reason = found.error else { return found.warning }
         throw SwarmError(
             .failedPrecondition,

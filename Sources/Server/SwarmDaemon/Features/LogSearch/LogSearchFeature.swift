@@ -10,7 +10,7 @@ import SwarmModel
 @NodeLoop
 final class LogSearchFeature: DaemonFeature {
     nonisolated static let list = NodeCall<AnyManager, StoredLogFilter, [StoredLog]>(
-        "nodes.logs.list", since: .operations, isSlow: true, request: .json, response: .json)
+        "nodes.logs.list", isSlow: true, request: .json, response: .json)
     private static let pruneInterval = Duration.seconds(10)
 
     nonisolated static let settings: [DaemonSetting] = [

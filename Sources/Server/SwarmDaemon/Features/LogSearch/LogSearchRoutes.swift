@@ -86,8 +86,6 @@ struct LogSearchRoutes: Sendable {
         for node in store.nodes.ids {
             switch results[node] {
             case .success(let found): logs += found.filter { Self.isValid($0, from: node) && selection.includes($0) }
-            // An older release keeps no such logs.
-            case .failure(let error) where error.code == .unimplemented: break
             default: silent.append(node)
             }
         }

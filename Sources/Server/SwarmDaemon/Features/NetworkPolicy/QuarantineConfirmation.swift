@@ -6,7 +6,7 @@ import SwarmModel
 /// Asks the nodes of some tasks whether their kernels have followed a quarantine or its release.
 enum QuarantineConfirmation {
     /// By container: whether it should be cut off. The response says whether that came true in time.
-    private static let call = NodeCall<AnyManager, [String: Bool], Bool>("nodes.policy.quarantined", since: .security)
+    private static let call = NodeCall<AnyManager, [String: Bool], Bool>("nodes.policy.quarantined")
     private static let patience: Duration = .seconds(4)
     private static let pollInterval: Duration = .milliseconds(10)
 

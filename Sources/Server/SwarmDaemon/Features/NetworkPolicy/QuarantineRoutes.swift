@@ -53,7 +53,6 @@ enum QuarantineRoutes {
         router.on(.POST, "/swarmd/quarantines/{id}", access: .operator, stacks: .filtered) { request in
             try await change(request, api) { .quarantine($0, QuarantineRequest(reason: request.value("reason"))) }
         }
-        // A daemon of an earlier release would ignore a parameter, and cut off everything.
         router.on(.POST, "/swarmd/quarantines/{id}/egress", access: .operator, stacks: .filtered) { request in
             let payload = QuarantineRequest(reason: request.value("reason"), isEgressOnly: true)
             return try await change(request, api) { .quarantine($0, payload) }

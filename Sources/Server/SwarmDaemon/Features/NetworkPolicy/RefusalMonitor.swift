@@ -5,7 +5,7 @@ import SwarmModel
 
 /// Sums the packets that allow lists refuse on this node, for the metrics and for managers.
 actor RefusalMonitor {
-    static let call = NodeCall<AnyManager, Bool, [Refusal]>("nodes.policy.refusals", since: .security)
+    static let call = NodeCall<AnyManager, Bool, [Refusal]>("nodes.policy.refusals")
     /// The kernel counts by address, and an address soon has another owner.
     private static let interval: Duration = .seconds(10)
 

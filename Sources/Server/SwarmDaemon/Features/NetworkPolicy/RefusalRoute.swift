@@ -18,9 +18,7 @@ enum RefusalRoute {
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/refusals", access: .viewer, stacks: .filtered) { request in
             let store = try await api.read()
-            // Below that level no service has had an allow list, and nodes may lack the call.
-            let nodes = store.featureLevelInUse >= RefusalMonitor.call.level ? store.nodes.sorted : []
-            return try .report(await collect(from: nodes, for: request.principal, api))
+            return try .report(await collect(from: store.nodes.sorted, for: request.principal, api))
         }
     }
 

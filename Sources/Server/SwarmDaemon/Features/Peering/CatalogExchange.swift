@@ -10,8 +10,7 @@ import SwarmNode
 @NodeLoop
 final class CatalogExchange {
     /// Any manager asks the leader for the health of the links, by the ID of the peer's record.
-    static let healthCall = NodeCall<AnyManager, Bool, [ObjectID: LinkHealth]>(
-        "nodes.peering.health", since: .automation)
+    static let healthCall = NodeCall<AnyManager, Bool, [ObjectID: LinkHealth]>("nodes.peering.health")
 
     private let context: NodeContext
     private let store: PeerStore

@@ -21,9 +21,8 @@ final class PeerDirectoryKeeper {
     }
 
     /// A worker's query to a manager.
-    private static let query = NodeCall<StoredNode, Void, Update>(
-        "peering.directory", since: .automation, request: .empty, response: .json)
-    private static let notification = NodeCall<AnyManager, Update, Bool>("nodes.peering.directory", since: .automation)
+    private static let query = NodeCall<StoredNode, Void, Update>("peering.directory", request: .empty, response: .json)
+    private static let notification = NodeCall<AnyManager, Update, Bool>("nodes.peering.directory")
     private static let kinds: [String] = [PeerRecord.kind, PeerCrossSignature.kind]
     private static let timeout: Duration = .seconds(3)
     private static let totalTimeout: Duration = .seconds(15)
@@ -93,12 +92,8 @@ final class PeerDirectoryKeeper {
         guard needsQuery else { return }
         isQuerying = true
         Task { [session = driver.sessionID, generation = driver.generation] in
-            do throws(SwarmError) {
-                let update: Update = try await ask()
-                if generation == driver.generation, await receive(update) { queriedSession = session }
-            } catch {
-                // A swarm with a manager of an older release has no peers.
-                if error.code == .unimplemented { queriedSession = session }
+            if let update = try? await ask(), generation == driver.generation, await receive(update) {
+                queriedSession = session
             }
             if queriedSession != session { await ManagerClient(driver: driver).waitToRetry() }
             isQuerying = false

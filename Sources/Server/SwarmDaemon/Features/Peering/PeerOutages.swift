@@ -24,7 +24,7 @@ final class PeerOutages {
         }
     }
 
-    /// A gateway of any release refuses a service without a name, which shows that it works.
+    /// A gateway refuses a service without a name, which shows that it works.
     private func isSilent(_ id: ObjectID) async -> Bool {
         guard let credentials = try? keeper.credentials(), let trust = credentials.peers[id],
             let gateways = keeper.directory[id: id]?.link.gateways

@@ -31,7 +31,7 @@ final class CleanupRoutes: DaemonFeature {
 
     /// The response is the number of bytes that a prune has freed.
     private nonisolated static let call = NodeCall<AnyManager, Cleanup, Int64>(
-        "nodes.cleanup", since: .safeguards, isSlow: true, request: .json, response: .json)
+        "nodes.cleanup", isSlow: true, request: .json, response: .json)
     private nonisolated static let timeout: Duration = .seconds(300)
 
     private var local: Router?
@@ -71,11 +71,7 @@ final class CleanupRoutes: DaemonFeature {
         let node: ObjectID = try scope.node(name)
         switch await api.node.nodeCalls.call(call, on: node, cleanup, timeout: timeout) {
         case .success(let bytes): return bytes
-        case .failure(let error):
-            let reason: String =
-                error.code == .unimplemented
-                ? "its swarmd is too old: upgrade it, or use swarmctl there" : error.message
-            throw SwarmError(error.code, "node \(scope.hostname(node)): \(reason)")
+        case .failure(let error): throw SwarmError(error.code, "node \(scope.hostname(node)): \(error.message)")
         }
     }
 

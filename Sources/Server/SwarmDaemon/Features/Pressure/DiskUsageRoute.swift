@@ -22,7 +22,7 @@ final class DiskUsageRoute: DaemonFeature {
     }
 
     private nonisolated static let call = NodeCall<AnyManager, Bool, Usage>(
-        "nodes.disk-usage", since: .sharing, isSlow: true, request: .json, response: .json)
+        "nodes.disk-usage", isSlow: true, request: .json, response: .json)
     /// A measurement walks every volume, so all callers share it for this long.
     private static let lifetime: Duration = .seconds(30)
 

@@ -10,7 +10,7 @@ import SwarmModel
 /// `GET /swarmd/pulls`: the pulls that tasks wait for. It asks their nodes, so progress never enters the Raft log.
 struct PullProgressRoute: DaemonFeature {
     private nonisolated static let call = NodeCall<AnyManager, [String], [String: ImagePullProgress]>(
-        "nodes.image-pulls", since: .operations)
+        "nodes.image-pulls")
     private nonisolated static let timeout: Duration = .seconds(1)
     private nonisolated static let maximumNodes: Int = 100
 
@@ -35,7 +35,7 @@ struct PullProgressRoute: DaemonFeature {
             ) { images[$0] ?? [] }
             var pulls: [NodePull] = []
             for node in nodes {
-                // An older or unreachable node only shows no progress.
+                // An unreachable node only shows no progress.
                 guard case .success(let progress) = responses[node] else { continue }
                 let name: String = store.nodes[node]?.displayName ?? node
                 pulls += (images[node] ?? []).compactMap { image in

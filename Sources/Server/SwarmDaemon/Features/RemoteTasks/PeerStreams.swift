@@ -5,7 +5,7 @@ import SwarmModel
 /// This node's streams to and from other nodes, carried by ``NodeCalls``.
 struct PeerStreams: DaemonFeature {
     nonisolated static let call = NodeCall<AnyManager, [UInt8], [UInt8]>(
-        "nodes.stream", since: .security, isSlow: true, request: .bytes, response: .bytes)
+        "nodes.stream", isSlow: true, request: .bytes, response: .bytes)
 
     nonisolated let client: StreamClient
     nonisolated let server: StreamServer

@@ -56,13 +56,7 @@ enum RemoteTaskRoutes {
                 to: container.nodeID, isUrgent: caller.has(.exec) && caller.stacks == nil, for: caller.poolOwner)
             return try await RequestForwarding(over: stream).forward(request, segments: container.segments)
         } catch let error as SwarmError {
-            guard error.code == .unimplemented else {
-                throw APIError(.serviceUnavailable, "\(place), and the request to that node failed: \(error)")
-            }
-            throw APIError(
-                .notImplemented,
-                "\(place), whose swarmd is too old to serve it through a manager: upgrade that node, or run the "
-                    + "command there")
+            throw APIError(.serviceUnavailable, "\(place), and the request to that node failed: \(error)")
         }
     }
 }

@@ -23,9 +23,8 @@ final class WebhookSender: DaemonFeature {
         var position: Int
     }
 
-    private static let progress = NodeCall<AnyManager, Progress, Bool>("nodes.webhook-progress", since: .automation)
-    private static let backlog = NodeCall<AnyManager, Cursor, WebhookBacklog?>(
-        "nodes.webhook-backlog", since: .automation)
+    private static let progress = NodeCall<AnyManager, Progress, Bool>("nodes.webhook-progress")
+    private static let backlog = NodeCall<AnyManager, Cursor, WebhookBacklog?>("nodes.webhook-backlog")
     private static let backlogTimeout: Duration = .seconds(2)
     private static let idleInterval: Duration = .milliseconds(200)
     private static let reportInterval: Duration = .milliseconds(500)
@@ -156,9 +155,7 @@ final class WebhookSender: DaemonFeature {
     private var otherManagers: [ObjectID] {
         var managers: [ObjectID] = []
         driver.store.nodes.forEach { node in
-            guard node.spec.role == "manager", node.status.state != "down", node.id != driver.nodeID,
-                node.description.featureLevel >= Self.progress.level
-            else { return }
+            guard node.spec.role == "manager", node.status.state != "down", node.id != driver.nodeID else { return }
             managers.append(node.id)
         }
         return managers

@@ -10,14 +10,14 @@ import Synchronization
 struct CloneSearch: Sendable {
     struct Clone: Sendable {
         let address: String
-        /// Nil from an earlier release.
+        /// Nil if the call failed after the handshake.
         let claim: IdentityClaim?
     }
 
     /// Where the called node reaches the node with this ID.
-    static let addresses = NodeCall<Anyone, String, [String]>("node.addresses", since: .verification)
+    static let addresses = NodeCall<Anyone, String, [String]>("node.addresses")
     /// With true, the caller runs too, and the called machine should compare their claims as well.
-    static let claim = NodeCall<Anyone, Bool, IdentityClaim>("node.claim", since: .verification)
+    static let claim = NodeCall<Anyone, Bool, IdentityClaim>("node.claim")
 
     private static let maximumAsked: Int = 3
     private static let timeout: Duration = .seconds(1)

@@ -110,7 +110,7 @@ enum VolumeAPIRoutes {
         let isQuick: Bool = ["1", "true"].contains(request.value("quick"))
         if isQuick {
             answers = await progress(of: scope.store.volumes.activeOperations, scope, api)
-        } else if scope.store.tracksVolumes {
+        } else {
             answers = await NodeInventories.ask(
                 scope.liveNodes, for: name.map { [$0] }, measures: true, api.node.nodeCalls)
         }
@@ -142,7 +142,6 @@ enum VolumeAPIRoutes {
     private static func actions(_ request: Request, _ api: NodeAPI) async throws(SwarmError) -> VolumeActions {
         let (name, store): (String, ObjectStore) = (request.capture("name"), try await api.read())
         try check(name: name)
-        try store.require(Feature("moving, backing up or restoring a volume", level: .volumes))
         return VolumeActions(api: api, scope: VolumeScope(request.principal, store), name: name)
     }
 

@@ -19,7 +19,7 @@ final class VolumeComparisonRoute: DaemonFeature {
 
     /// The response has the differing keys by the volume's name.
     private nonisolated static let call = NodeCall<AnyManager, Query, [String: [String]]>(
-        "nodes.volumes.compare", since: .safeguards, isSlow: true, request: .json(maximumBytes: 2 << 20),
+        "nodes.volumes.compare", isSlow: true, request: .json(maximumBytes: 2 << 20),
         response: .json)
     private nonisolated static let maximumBodyBytes: Int = 1 << 20
     /// A deployment waits for the answer.

@@ -43,7 +43,7 @@ struct VolumeDiscovery: Sendable {
                     $0.service != service.id && $0.mount.isWritable && !$0.mount.hasOneSlot
                 }
         }
-        guard !unknown.isEmpty, store.tracksVolumes else { return nil }
+        guard !unknown.isEmpty else { return nil }
         names = Array(unknown.prefix(Self.maximumNames))
         nodes = store.nodes.sorted.filter { $0.status.state == "ready" }.map(\.id)
         (spec, self.principal, self.store) = (service.spec, principal, store)
@@ -61,9 +61,7 @@ struct VolumeDiscovery: Sendable {
             // The leader may yet refuse the service, so its constraints must not choose among another stack's copies.
             guard filled.count == 1 || principal.covers(stack: stack) else { return nil }
             if usable.count == 1 { return .track(volume: name, node: found.node, stack: stack) }
-            guard store.volumes.users(of: name).isEmpty, store.featureLevel >= .verification,
-                principal.covers(stack: stack)
-            else { return nil }
+            guard store.volumes.users(of: name).isEmpty, principal.covers(stack: stack) else { return nil }
             return .noteCandidates(volume: name, nodes: filled.map(\.node), stack: stack)
         }
     }

@@ -43,9 +43,6 @@ struct VolumeStatusJoin {
             return status
         }
         list.silentNodes = answers.silent.map(scope.hostname).sorted()
-        if !store.tracksVolumes {
-            list.warnings = ["volumes are not tracked until all nodes run this release: see `swarmctl swarm features`"]
-        }
         return list
     }
 

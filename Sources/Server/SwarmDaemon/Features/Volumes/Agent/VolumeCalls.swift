@@ -17,14 +17,14 @@ enum VolumeCalls {
 
     /// The manager records the report, and answers from the state after that.
     static let report = NodeCall<StoredNode, VolumeReport, VolumeOrders>(
-        "volumes.report", since: .volumes, isSlow: true, request: .json(maximumBytes: 2 << 20), response: .json)
+        "volumes.report", isSlow: true, request: .json(maximumBytes: 2 << 20), response: .json)
     /// Of these volumes of the caller, those that a service names.
-    static let named = NodeCall<StoredNode, [String], [String]>("volumes.named", since: .volumes)
+    static let named = NodeCall<StoredNode, [String], [String]>("volumes.named")
     /// Makes a node report now, because its orders have changed.
-    static let wake = NodeCall<AnyManager, Wake, Wake>("nodes.volumes.wake", since: .volumes)
+    static let wake = NodeCall<AnyManager, Wake, Wake>("nodes.volumes.wake")
     static let inventory = NodeCall<AnyManager, InventoryQuery, VolumeInventory>(
-        "nodes.volumes.list", since: .volumes, isSlow: true, request: .json, response: .json)
+        "nodes.volumes.list", isSlow: true, request: .json, response: .json)
     /// Deletes an old copy. The response is false if the node has no such copy.
     static let discard = NodeCall<AnyManager, OldCopyName, Bool>(
-        "nodes.volumes.discard", since: .volumes, isSlow: true, request: .json, response: .json)
+        "nodes.volumes.discard", isSlow: true, request: .json, response: .json)
 }

@@ -99,8 +99,6 @@ final class VolumeFeature: DaemonFeature {
             guard let own = store.nodes[node.driver.nodeID ?? ""] else { return names }
             return VolumeDispatch(store).named(among: names, on: own)
         } catch {
-            // The managers are of an earlier release.
-            if error.code == .unimplemented { return [] }
             throw SwarmError(
                 .unavailable,
                 "cannot prune named volumes: no manager says which of them services use (\(error.message)). Nothing "

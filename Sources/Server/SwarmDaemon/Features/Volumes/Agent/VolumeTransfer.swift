@@ -29,14 +29,14 @@ final class VolumeTransfer {
 
     private struct Response: Codable, Sendable {
         var metadata: [UInt8]
-        /// The room that the copy needs, if it is known.
+        /// Repeats `size.bytes`, because a target of release 0.5 computes its progress from this field.
         var bytes: Int64?
-        /// The same in more detail, which release 0.3 lacks.
+        /// The room that the copy needs, if it is known.
         var size: TreeSize?
     }
 
     /// The first message on the connection, and its answer.
-    private nonisolated static let call = NodeCall<AnyNode, Request, Response>("volumes.pull", since: .volumes)
+    private nonisolated static let call = NodeCall<AnyNode, Request, Response>("volumes.pull")
     private nonisolated static let timeout: Duration = .seconds(30)
     /// An interrupted file starts over, so attempts can make progress for ever and never finish.
     private nonisolated static let interruptionsMax: Int = 10
@@ -123,9 +123,6 @@ final class VolumeTransfer {
         guard driver.machine?.isExpelled(node) != true else {
             throw SwarmError(.permissionDenied, "node \(node) was removed from the swarm")
         }
-        guard client.supports(Self.call.level, node) else {
-            throw SwarmError(.unimplemented, "node \(node) cannot send volumes: upgrade its swarmd")
-        }
         let addresses: [String] = try client.route(to: node).addresses + [address].compactMap { $0 }
         return try await session.links.openBulk(to: session.complete(PeerRoute(nodeID: node, addresses: addresses)))
     }
@@ -136,7 +133,7 @@ final class VolumeTransfer {
     ) async throws(SwarmError) -> [UInt8] {
         connection.send(try call.request.encode(request))
         let response: Response = try call.response.decode(await connection.receive() ?? [])
-        let size: TreeSize? = response.size ?? response.bytes.map { TreeSize(bytes: $0) }
+        let size: TreeSize? = response.size
         guard [size?.bytes, size?.inodes, size?.largestFile].allSatisfy({ (0..<1 << 56).contains($0 ?? 0) }) else {
             throw SwarmError(.internal, "the source reports an impossible size of volume \(request.volume)")
         }
@@ -144,8 +141,7 @@ final class VolumeTransfer {
         guard request.onlyMeasures != true else { return response.metadata }
         let link: Rsync.Link = link(connection)
         try await both { () throws(SwarmError) in
-            try await rsync.receive(
-                into: directory, request.pass, bytes: response.bytes, over: link, progress: progress)
+            try await rsync.receive(into: directory, request.pass, bytes: size?.bytes, over: link, progress: progress)
         } source: { () throws(SwarmError) in
             while try await connection.receive() != nil {}
         }

@@ -74,7 +74,6 @@ struct BackupTargetRoutes: Sendable {
         let spec = try CustomResourceSpec(name: body.name, target)
         try spec.validate()
         let store: ObjectStore = try await api.read()
-        try store.require(Feature("a backup target", level: .volumes))
         let change: ResourceRequest = try Self.change(to: spec, target, replaces: body.replace == true, in: store)
         let repository: ResticRepository = try api.node.context.repository(body.name, target)
         var isNew: Bool = false

@@ -28,9 +28,7 @@ struct SnapshotActions: Sendable {
     }
 
     func pin(_ body: VolumeRequest) async throws(SwarmError) -> VolumeResponse {
-        // An older node's retention knows no pins.
-        try store.require(Feature("pinning a snapshot", level: .verification))
-        return try await change(body, withWholeBackup: true) { keeper, snapshot throws(SwarmError) in
+        try await change(body, withWholeBackup: true) { keeper, snapshot throws(SwarmError) in
             try await keeper.pin(snapshot, host: store.cluster?.snapshotHost ?? "")
         }
     }

@@ -19,14 +19,14 @@ struct SnapshotFinder: Sendable {
         var volume: String
         var targetName: String
         var target: BackupTarget
-        /// Asks for other volumes' dumps too. An older manager would take them for the volume's own.
-        var withDumps: Bool?
-        /// Whose share it uses. An older manager does not say.
-        var caller: Principal?
+        /// A node of release 0.5 lists other volumes' dumps only if this is true.
+        var withDumps = true
+        /// The list counts against this caller's share.
+        var caller: Principal
     }
 
     static let call = NodeCall<AnyManager, Query, [ResticSnapshot]>(
-        "nodes.backups.list", since: .volumes, isSlow: true, request: .json(maximumBytes: 1 << 20), response: .json)
+        "nodes.backups.list", isSlow: true, request: .json(maximumBytes: 1 << 20), response: .json)
     /// Of a node's response. The oldest are left out.
     private static let maximumSnapshots: Int = 2000
     /// Each restic takes about 100 MB to derive its key, and any viewer may ask for a list.
@@ -60,7 +60,7 @@ struct SnapshotFinder: Sendable {
         if let other = latest.volume, other != volume {
             found.warnings.append("using the service's newest dump, which is saved under volume \(other)")
         }
-        // Nothing says whether the service of a dump from release 0.4 was replicated, once it has been removed.
+        // A dump's tags may not say whether its service was replicated, and a removed service cannot say it either.
         let isDeployed: Bool = scope.store.services.named(latest.series?.service ?? "") != nil
         if let warning = ServiceDumps.newerDump(than: latest, among: isDeployed ? own : all) {
             found.warnings.append(warning)
@@ -105,14 +105,13 @@ struct SnapshotFinder: Sendable {
     {
         let store: ObjectStore = scope.store
         let target = try store.backupTargetResource(named: name).spec.payload(as: BackupTarget.self)
-        let query = Query(volume: volume, targetName: name, target: target, withDumps: true, caller: scope.principal)
+        let query = Query(volume: volume, targetName: name, target: target, caller: scope.principal)
         if target.isDirectory || ResticRepository.installedProgram == nil, let node = store.volumes[volume]?.node,
             store.nodes[node] != nil, !store.isNodeDown(node),
             Self.targets(usedBy: volume, in: store).contains(where: { $0.lowercased() == name.lowercased() }),
             case .success(let found) = await api.node.nodeCalls.call(Self.call, on: node, query, timeout: .seconds(20))
         {
-            // An older node sorts by date.
-            return SnapshotOrder.sorted(found)
+            return found
         }
         return try await Self.list(query, api.node.context, limit: .max)
     }
@@ -121,11 +120,10 @@ struct SnapshotFinder: Sendable {
         _ query: Query, _ context: NodeContext, limit: Int = maximumSnapshots
     ) async throws(SwarmError) -> [ResticSnapshot] {
         let repository: ResticRepository = try context.repository(query.targetName, query.target)
-        let owner: PoolOwner = query.caller?.poolOwner ?? .noStack
+        let owner: PoolOwner = query.caller.poolOwner
         return try await pool(of: query.targetName).run(for: owner) { () throws(SwarmError) in
             let all: [ResticSnapshot] = try await repository.snapshots(
-                tagged: [ResticSnapshot.tags(volume: query.volume)]
-                    + (query.withDumps == true ? [ResticSnapshot.dumpTags] : []))
+                tagged: [ResticSnapshot.tags(volume: query.volume), ResticSnapshot.dumpTags])
             let own: [ResticSnapshot] = all.filter { $0.volume == query.volume }.suffix(limit)
             let others: [ResticSnapshot] = all.filter { $0.volume != query.volume }.suffix(limit)
             return SnapshotOrder.sorted(own + others)
