@@ -2,7 +2,7 @@ package import APITypes
 package import SwarmCore
 package import SwarmModel
 
-/// The routes for tracked volumes, which Docker and earlier releases lack.
+/// The routes for tracked volumes, which Docker Engine lacks.
 extension EngineClient {
     /// A quick list has no sizes and no copies, so the manager need not ask every node.
     package func volumeStatus(_ name: String? = nil, quick: Bool = false) async throws(SwarmError) -> VolumeStatusList {

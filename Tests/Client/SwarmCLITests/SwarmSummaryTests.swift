@@ -120,9 +120,6 @@ import Testing
         #expect(await row(["/version": docker, "/services": short]) == expected)
         let job: Answer = Self.list(Self.counted("once", running: 0, mode: "ReplicatedJob"))
         #expect(await summary(["/services": job]).status == .unknown)
-        let first: Answer = .success(["Platform": ["Name": "swarmd"], "Version": "0.1.0"])
-        let missing: Answer = Self.refusal(404, "page not found")
-        #expect(await row(["/version": first, "/swarmd/whoami": missing]) == "ok|0.1.0|2/2|yes (1/1)|0 of 1|")
     }
 
     @Test func `a problem outweighs what is unknown in the exit status`() {

@@ -77,8 +77,7 @@ package struct SwarmSummary: Sendable {
             if EngineRefusal.isLeaderless(error) {
                 quorum = "no"
                 problems.append("the swarm has no leader: `node ls` there says why")
-            } else if path != "/swarmd/whoami" || error.code != .notFound {
-                // A release without that route has no stack limits.
+            } else {
                 let cause: String = error.cause.map { " (\($0))" } ?? ""
                 gaps.append((path == "/version" ? "" : "GET \(path): ") + error.message + cause)
             }

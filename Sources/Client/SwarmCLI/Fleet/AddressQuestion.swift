@@ -2,7 +2,7 @@ import Reports
 import SwarmClient
 import SwarmCore
 
-/// What the commands that enter a swarm say and ask about a public address. An older daemon has no answer.
+/// What the commands that enter a swarm say and ask about a public address.
 enum AddressQuestion {
     /// After the node has entered a swarm.
     static func warn(about node: EngineClient, _ console: Console) async {

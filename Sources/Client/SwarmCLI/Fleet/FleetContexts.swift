@@ -19,7 +19,7 @@ struct FleetContexts {
             let cluster: Cluster = try await client.cluster()
             do throws(SwarmError) { _ = try await client.json("/swarmd/features") } catch {
                 throw error.code == .notFound
-                    ? SwarmError(.notFound, "it is Docker, or a swarmd that is too old") : error
+                    ? SwarmError(.notFound, "it is not swarmd") : error
             }
             return cluster
         } catch {

@@ -51,6 +51,6 @@ enum Rehearsal {
     private static func explained(_ error: SwarmError, _ client: EngineClient) -> SwarmError {
         guard EngineRefusal.isUnknownRoute(error) else { return error }
         return SwarmError(
-            .unimplemented, "the daemon at \(client.host) cannot rehearse a change: that needs this version of swarmd")
+            .unimplemented, "the daemon at \(client.host) cannot rehearse a change: connect to swarmd")
     }
 }

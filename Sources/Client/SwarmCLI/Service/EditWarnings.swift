@@ -31,7 +31,7 @@ enum EditWarnings {
         return removals + volumes.map { "Warning: " + $0.printable }
     }
 
-    /// Incomplete for Docker Engine and earlier releases, which lack the route, and for a viewer.
+    /// Incomplete for Docker Engine, which lacks the route, and for a viewer.
     private static func comparison(_ services: [ServiceSpec], _ client: EngineClient) async -> VolumeComparison {
         let volumes: [VolumeDefinition] = UnappliedEdits.comparableVolumes(of: services)
         guard !volumes.isEmpty,

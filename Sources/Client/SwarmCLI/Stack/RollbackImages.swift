@@ -46,7 +46,7 @@ enum RollbackImages {
                     "/swarmd/image-availability", body: spec, headers: auth.map { [("X-Registry-Auth", $0)] } ?? []))
             return ImageAvailabilityReport(error: answer["Error"]?.text, warning: answer["Warning"]?.text)
         } catch {
-            // Docker Engine and older releases lack the route, and a viewer may ask for a dry run.
+            // Docker Engine lacks the route, and a viewer may ask for a dry run.
             let reason: String = EngineRefusal.isUnknownRoute(error) ? "this daemon cannot do that" : error.description
             return ImageAvailabilityReport(warning: "did not check that the images still exist: \(reason)")
         }

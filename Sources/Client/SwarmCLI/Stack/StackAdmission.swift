@@ -16,7 +16,7 @@ enum StackAdmission {
             answer = try await review(
                 intent, hasNotices ? ["kept": intent.specs.namespace] : [:], client, always: hasNotices)
         } catch {
-            // Docker Engine and older releases lack the route, and a viewer may plan. The leader decides in any case.
+            // Docker Engine lacks the route, and a viewer may plan. The leader decides in any case.
             guard error.code == .unavailable else { return ([], [], []) }
             throw error
         }

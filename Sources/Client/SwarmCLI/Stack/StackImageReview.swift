@@ -7,7 +7,7 @@ enum StackImageReview {
     /// Returns the refusals.
     static func errors(_ services: [ServiceSpec], _ invocation: Invocation) async throws -> [String] {
         let client = invocation.client
-        // Docker Engine and older releases lack the route. The leader decides in any case.
+        // Docker Engine lacks the route. The leader decides in any case.
         guard !services.isEmpty, let policies: [ImagePolicyListing] = try? await client.get("/swarmd/image-policies"),
             !policies.isEmpty, await mayDeploy(invocation)
         else { return [] }

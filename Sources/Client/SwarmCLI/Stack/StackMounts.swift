@@ -6,7 +6,7 @@ import SwarmModel
 
 /// The part of `stack plan` that says what would become of the data in each mount.
 enum StackMounts {
-    /// Empty for Docker Engine and earlier releases, which lack the route, and for a viewer.
+    /// Empty for Docker Engine, which lacks the route, and for a viewer.
     static func review(_ plan: StackPlan, _ client: EngineClient) async -> MountReport {
         let changes: [StackPlan.Change] = plan.changes.filter { $0.kind == .service }
         var review = MountReview(services: plan.services.sorted { $0.key < $1.key }.map(\.value))

@@ -7,12 +7,6 @@ import SwarmModel
 
 /// Finds what a deployment would run into, before anything is changed.
 enum StackPreflight {
-    private struct EngineVersion: Decodable {
-        var platform: [String: String]?
-
-        enum CodingKeys: String, CodingKey { case platform = "Platform" }
-    }
-
     static let safeFlag: Flag = Flag(
         "safe", .bool, "Change nothing unless a rehearsal finds no harm to working services and their data")
 
@@ -96,8 +90,7 @@ enum StackPreflight {
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
         guard !errors.isEmpty || !logWarnings.isEmpty else { return admission.warnings }
         // Docker Engine has drivers that swarmd lacks, and decides for itself.
-        let version: EngineVersion = try await invocation.client.get("/version")
-        guard version.platform?["Name"] == "swarmd" else { return [] }
+        guard try await invocation.client.isSwarmd() else { return [] }
         for warning in logWarnings { invocation.console.complain(warning) }
         guard !errors.isEmpty else { return admission.warnings }
         for warning in admission.warnings { invocation.console.complain(warning) }

@@ -29,7 +29,7 @@ struct SecretRotate {
         } catch {
             guard error.code == .notFound || error.code == .unimplemented else { throw error }
             _ = try await secret()
-            throw CommandFailure("cannot rotate secret \(name): this daemon does not support it. Upgrade swarmd.")
+            throw CommandFailure("cannot rotate secret \(name): this daemon does not support it. Connect to swarmd.")
         }
         invocation.console.print(name)
         guard !invocation.isOn("detach") else { return }

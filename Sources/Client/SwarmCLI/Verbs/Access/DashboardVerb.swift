@@ -58,7 +58,7 @@ enum DashboardVerb {
     private static func site(_ client: EngineClient) async throws -> JSONValue {
         do { return try await client.json("/swarmd/dashboard") } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no dashboard: upgrade it")
+            throw CommandFailure("the daemon at \(client.host) has no dashboard: connect to swarmd")
         }
     }
 

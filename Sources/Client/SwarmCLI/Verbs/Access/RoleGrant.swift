@@ -29,7 +29,7 @@ extension RoleGrant {
     func post(to path: String, _ client: EngineClient) async throws -> [UInt8] {
         do { return try await client.post(path, body: self) } catch {
             guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no roles: upgrade it")
+            throw CommandFailure("the daemon at \(client.host) has no roles: connect to swarmd")
         }
     }
 

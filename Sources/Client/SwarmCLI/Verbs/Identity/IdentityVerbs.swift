@@ -134,7 +134,7 @@ enum IdentityVerbs {
     }
 
     private static func explained(_ error: SwarmError) -> SwarmError {
-        error.code == .notFound ? SwarmError(.unimplemented, "this daemon has no identities: upgrade it") : error
+        error.code == .notFound ? SwarmError(.unimplemented, "this daemon has no identities: connect to swarmd") : error
     }
 
     private static func awaitTasks(_ invocation: Invocation, after outcome: String) async throws {

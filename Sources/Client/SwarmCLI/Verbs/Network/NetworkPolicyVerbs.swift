@@ -36,8 +36,6 @@ enum NetworkPolicyVerbs {
                 let entry = try await request(isRelease ? .delete : .post, path, query, invocation)
                 for warning in texts(entry["Warnings"]) { invocation.console.complain("WARNING: \(warning)") }
                 invocation.console.print(name)
-            } catch let error as SwarmError where isEgress && EngineRefusal.isUnknownRoute(error) {
-                throw CommandFailure("this daemon does not support --egress: connect to a current release of swarmd")
             } catch let error as SwarmError where !error.isUnreachable {
                 invocation.console.complain(error.description)
                 hasFailed = true

@@ -46,10 +46,7 @@ package struct NodeDrainProgress: Sendable {
 
     /// Whether a pending task can run only on the drained node, so that the drain cannot bring it a replacement.
     static func isBound(_ finding: Explanation.Finding, to node: Node) -> Bool {
-        if finding.reason == "sticky-node" {
-            return finding.nodeID.map { $0 == node.id }
-                ?? StatusText.isStickyWait(finding.message, forNode: node.description.hostname ?? node.id)
-        }
+        if finding.reason == "sticky-node" { return finding.nodeID == node.id }
         let allowed: [Explanation.NodeChecks] = finding.nodeGroups.flatMap(\.nodes).filter { candidate in
             candidate.checks.allSatisfy { $0.isPassed || !["constraint", "platform"].contains($0.filter) }
         }
@@ -162,7 +159,7 @@ enum NodeDrainWait {
         if let warning = DrainedVolumes.warning(volumes, on: node) { invocation.console.complain(warning.printable) }
     }
 
-    /// Empty if the daemon does not track volumes.
+    /// Empty for Docker Engine, which tracks no volumes.
     private static func statuses(_ client: EngineClient) async throws(SwarmError) -> [VolumeStatus] {
         do { return try await client.volumeStatus(quick: true).volumes } catch {
             guard error.code == .unimplemented else { throw error }

@@ -35,7 +35,7 @@ enum ImagePolicyVerbs {
         let policy = try policy(from: invocation.flags)
         try policy.validate()
         let stack = try stack(invocation)
-        // Reports a daemon that is too old before a credential is sent to it.
+        // This fails on Docker Engine before a credential is sent to it.
         let old = try await listings(invocation).first { $0.stack?.lowercased() == stack?.lowercased() }?.policy
         try await invocation.client.post(path(of: stack), body: policy)
         invocation.console.print("Set \(StoredImagePolicy.title(stack: stack)).")
@@ -107,8 +107,7 @@ enum ImagePolicyVerbs {
     private static func listings(_ invocation: Invocation) async throws -> [ImagePolicyListing] {
         do throws(SwarmError) { return try await invocation.client.get(path) } catch {
             guard error.code == .notFound else { throw error }
-            throw CommandFailure(
-                "the daemon at \(invocation.client.host) has no image policies: upgrade it to this version of swarmd")
+            throw CommandFailure("the daemon at \(invocation.client.host) has no image policies: connect to swarmd")
         }
     }
 

@@ -19,15 +19,14 @@ struct LogRequest {
         (self.query, self.invocation) = (query, invocation)
     }
 
-    /// Opens `path` under `/swarmd`. Nil if the manager is too old for that, and Docker's routes can serve the request.
+    /// Opens `path` under `/swarmd`. Nil for Docker Engine, if its own routes can serve the request.
     func open(_ path: String) async throws -> EngineStream? {
         do throws(SwarmError) {
             return try await invocation.client.stream(.get, "/swarmd" + path, query)
         } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
             guard invocation.flags.text("grep") != nil || invocation.isOn("removed") else { return nil }
-            throw CommandFailure(
-                "this manager's release has no --grep or --removed: upgrade it, or use a manager that is upgraded")
+            throw CommandFailure("this daemon does not support --grep or --removed: connect to swarmd")
         }
     }
 

@@ -58,8 +58,7 @@ final class PortForward: Sendable {
         let first = task.withLock { $0 }
         do throws(SwarmError) { _ = try await client.bytes(.get, Self.path(first)) } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure(
-                "the daemon at \(client.host) cannot forward ports: upgrade it, or use another manager")
+            throw CommandFailure("the daemon at \(client.host) cannot forward ports: connect to swarmd")
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for pair in pairs {

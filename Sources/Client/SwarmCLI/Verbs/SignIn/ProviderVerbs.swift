@@ -23,7 +23,7 @@ enum ProviderVerbs {
             guard lines.count == 1 else { throw CommandFailure("\(file) must hold the client's secret on one line") }
             provider["ClientSecret"] = .string(String(lines[0]))
         }
-        // Reports a daemon that is too old before a credential is sent to it.
+        // This fails on Docker Engine before a credential is sent to it.
         _ = try await offers(invocation.client)
         try await invocation.client.post(path + invocation.arguments[0], body: provider)
         invocation.console.print(invocation.arguments[0])
@@ -59,7 +59,7 @@ enum ProviderVerbs {
     static func offers(_ client: EngineClient) async throws -> [SignIn.Offer] {
         do { return try await client.get(SignIn.path) } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no OpenID Connect: upgrade it")
+            throw CommandFailure("the daemon at \(client.host) has no OpenID Connect: connect to swarmd")
         }
     }
 

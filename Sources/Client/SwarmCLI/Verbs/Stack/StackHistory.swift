@@ -130,7 +130,7 @@ extension StackVerbs {
             do throws(SwarmError) {
                 history = try await client.get("/swarmd/services/\(live.id)/history")
             } catch {
-                // Docker Engine and older releases lack the route.
+                // Docker Engine lacks the route.
                 guard error.code == .notFound || error.code == .unimplemented else { throw error }
             }
             specs.services[index].spec = rollback.spec(restoring: spec, history: history.map(\.spec))

@@ -25,7 +25,7 @@ extension StackVerbs {
         } catch let error as SwarmError where error.code == .notFound {
             throw CommandFailure(LogRequest.text(of: error))
         }
-        // An older manager has one stream for each service.
+        // Docker Engine has one stream for each service.
         let services = try await client.services(filters: [label(stack)])
         guard !services.isEmpty else { throw CommandFailure("nothing found in stack: \(stack)") }
         let parameters = request.query

@@ -19,7 +19,7 @@ package enum DefaultLogDriver {
         "syslog-address": "tcp://127.0.0.1:5514", "syslog-format": "swarm",
     ]
 
-    /// Nil for the empty text. It is checked here too, because an earlier daemon would store any driver.
+    /// Nil for the empty text. It is checked here too, because Docker Engine would store any driver.
     package static func parse(_ text: String) throws(SwarmError) -> Driver? {
         guard !text.isEmpty else { return nil }
         let fields: [String] = try CommaFields.parse(text)
@@ -43,10 +43,9 @@ package enum DefaultLogDriver {
     static func asked(_ invocation: Invocation) async throws -> TaskDefaults? {
         guard invocation.flags.isSet(flag.name) else { return nil }
         let driver: Driver? = try parse(invocation.flags.text(flag.name) ?? "")
-        if TaskOrigin.isSent(with: driver?.options), try await !invocation.client.supports(.safeguards) {
+        if TaskOrigin.isSent(with: driver?.options), try await !invocation.client.isSwarmd() {
             throw CommandFailure(
-                "some nodes run a release that cannot send central logs, and would fail every new task. "
-                    + "Upgrade them first: see swarmctl swarm features")
+                "this daemon cannot send central logs, and would fail every new task: connect to swarmd")
         }
         return TaskDefaults(logDriver: driver)
     }

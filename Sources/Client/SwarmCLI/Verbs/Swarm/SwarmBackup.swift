@@ -40,8 +40,7 @@ enum SwarmBackup {
         do {
             (file, mayLag) = try await invocation.client.backup(passphrase: passphrase)
         } catch let error as SwarmError where error.code == .notFound {
-            throw CommandFailure(
-                "the daemon at \(invocation.client.host) cannot take backups: upgrade it, or ask an upgraded manager")
+            throw CommandFailure("the daemon at \(invocation.client.host) cannot take backups: connect to swarmd")
         }
         try PrivateFile.write(file, to: path)
         if mayLag { invocation.console.complain(lagWarning) }

@@ -58,7 +58,7 @@ enum AuditVerb {
         } catch {
             guard error.code == .notFound else { throw error }
             let host = invocation.client.host
-            throw CommandFailure("the daemon at \(host) has no audit log: upgrade it, or ask an upgraded manager")
+            throw CommandFailure("the daemon at \(host) has no audit log: connect to swarmd")
         }
     }
 }

@@ -53,8 +53,7 @@ enum Doctor {
         let client = invocation.client
         do throws(SwarmError) { return try await client.get("/swarmd/doctor/cis") } catch {
             guard error.code == .notFound else { throw error }
-            throw CommandFailure(
-                "the daemon at \(client.host) cannot check the benchmark: upgrade it to this version of swarmd")
+            throw CommandFailure("the daemon at \(client.host) cannot check the benchmark: connect to swarmd")
         }
     }
 
@@ -64,8 +63,7 @@ enum Doctor {
         if let wait = invocation.flag("wait") { query.append("wait", wait) }
         do throws(SwarmError) { return try await client.get("/swarmd/doctor/cluster", query) } catch {
             guard error.code == .notFound else { throw error }
-            throw CommandFailure(
-                "the daemon at \(client.host) cannot check its swarm: upgrade it to this version of swarmd")
+            throw CommandFailure("the daemon at \(client.host) cannot check its swarm: connect to swarmd")
         }
     }
 
@@ -78,8 +76,7 @@ enum Doctor {
         } catch let error as SwarmError where error.isUnreachable {
             failure = "swarmd is not running at \(client.host)"
         } catch let error as SwarmError where error.code == .notFound {
-            throw CommandFailure(
-                "the daemon at \(client.host) cannot check its node: upgrade it to this version of swarmd")
+            throw CommandFailure("the daemon at \(client.host) cannot check its node: connect to swarmd")
         }
         guard case .unix = client.host.transport else {
             throw CommandFailure(failure + ": run `swarmctl doctor` on that machine")

@@ -67,7 +67,7 @@ enum ExplainVerb {
         if invocation.isOn("all") { query.append("all", "1") }
         do throws(SwarmError) { return try await client.get("/swarmd/explain/" + name, query) } catch {
             guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) cannot explain: upgrade it to this version of swarmd")
+            throw CommandFailure("the daemon at \(client.host) cannot explain: connect to swarmd")
         }
     }
 }

@@ -21,7 +21,7 @@ enum TunnelUpdate {
                 target = try await TunnelImage.build(invocation, pullsBase: true)
                 built = target
             }
-            // Tunnels of earlier releases would stop their task before the new one is known to work.
+            // A tunnel without these settings would stop its task before the new one is known to work.
             var spec: ServiceSpec = service.spec
             var config: UpdateConfig = spec.updateConfig ?? UpdateConfig()
             (config.order, config.failureAction) = ("start-first", "rollback")

@@ -43,7 +43,7 @@ package enum TunnelVerbs {
         }
     }.aliased("remove")
 
-    /// The leader decides. This spares others a build, and covers a leader of an earlier release.
+    /// The leader decides. This spares others a build.
     static func requireAdmin(_ client: EngineClient) async throws {
         let caller: JSONValue = try await client.json("/swarmd/whoami")
         let stacks: [JSONValue] = caller["Stacks"]?.elements ?? []

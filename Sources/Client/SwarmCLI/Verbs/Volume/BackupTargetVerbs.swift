@@ -29,7 +29,7 @@ enum BackupTargetVerbs {
         let answer: JSONValue
         do { answer = try JSONValue(parsing: try await invocation.client.post(path, body: body)) } catch {
             guard (error as? SwarmError)?.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(invocation.client.host) has no backup targets: upgrade it")
+            throw CommandFailure("the daemon at \(invocation.client.host) has no backup targets: connect to swarmd")
         }
         for warning in (answer["Warnings"]?.elements ?? []).compactMap(\.text) {
             invocation.console.complain("Warning: " + warning)

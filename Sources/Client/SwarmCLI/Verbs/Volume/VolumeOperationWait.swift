@@ -30,9 +30,7 @@ struct VolumeOperationProgress: Sendable {
         let (since, stopped) = (completedAt ?? now, operation.interrupted.filter { !$0.isRunning })
         completedAt = since
         // A task that lacks another volume waits for its user. Its error may be a moment out of date.
-        let needsUser: Bool = stopped.contains {
-            $0.reason ?? $0.error.flatMap(StatusText.reason(ofError:)) == .volumeLost
-        }
+        let needsUser: Bool = stopped.contains { $0.reason == .volumeLost }
         var limit: Duration = needsUser ? .seconds(3) : Self.restartLimit
         if operation.action == .restore, !operation.interrupted.isEmpty {
             let failures: Int = operation.interrupted.reduce(0) { $0 + ($1.failures ?? 0) }
