@@ -27,6 +27,9 @@ struct SwarmUpgrade: Sendable {
 
     private func run() async throws {
         let all: [Node] = try await client.nodes()
+        if let obstacle = UpgradeFloor.obstacle(to: package, among: all, features: try await features()) {
+            throw CommandFailure(obstacle + "\nNothing was changed.")
+        }
         var chosen: Set<ObjectID> = []
         for argument in invocation.arguments { chosen.insert(try await client.node(argument).id) }
         let nodes: [Node] = all.filter { chosen.isEmpty || chosen.contains($0.id) }
@@ -57,6 +60,14 @@ struct SwarmUpgrade: Sendable {
                     "the upgrade stopped at \(UpgradeOrder.name(of: node)): \(FleetWait.text(of: error))\n"
                         + "Nodes left unchanged: \(remaining.count). Fix the cause, and repeat the command to resume.")
             }
+        }
+    }
+
+    /// Nil if the manager lacks the route.
+    private func features() async throws(SwarmError) -> JSONValue? {
+        do { return try await client.json("/swarmd/features") } catch {
+            guard error.code == .notFound else { throw error }
+            return nil
         }
     }
 
