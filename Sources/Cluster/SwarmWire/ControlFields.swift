@@ -21,7 +21,6 @@ extension WireWriter {
             flag(rotation.unlockKey)
             text(rotation.freshUnlockKey)
             try object(spec)
-            // Earlier versions know nothing of it.
             if let root = rotation.root { try object(root) }
         case .createService(let spec, let registryAuth):
             byte(4)
@@ -30,7 +29,7 @@ extension WireWriter {
         case .updateService(let id, let version, let spec, let options):
             try update(5, id, version, spec)
             try optional(options.registryAuth) { writer, text throws(SwarmError) in writer.text(text) }
-            // Earlier releases ignore an unknown source, and carry out a rollback to a revision as an update.
+            // A revision travels in the field of the source.
             let source = options.revision.map { "revision=\($0)" } ?? options.registryAuthFrom
             try optional(source) { writer, text throws(SwarmError) in writer.text(text) }
             flag(options.rollback)
@@ -59,9 +58,6 @@ extension WireWriter {
             text(nodeID)
             attachmentRequest(request)
         case .resource(let request):
-            guard version > .v1 else {
-                throw SwarmError(.unimplemented, "cannot send a custom resource to a node of an earlier release")
-            }
             switch request {
             case .create(let spec): try create(19, spec)
             case .update(let id, let version, let spec): try update(20, id, version, spec)
@@ -80,7 +76,7 @@ extension WireWriter {
             text(wish.network)
             text(wish.containerName)
             texts(wish.aliases)
-            // One field for both. Earlier releases read no address from it if it has an IPv6 one.
+            // One field holds both addresses.
             text([wish.address?.description, wish.ipv6Address?.description].compactMap(\.self).joined(separator: " "))
         case .detach(let attachment):
             byte(2)

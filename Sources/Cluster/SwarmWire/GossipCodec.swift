@@ -3,17 +3,17 @@ package import SwarmCore
 
 /// What gossip sends, as bytes; datagrams stay within ``GossipDatagram/sizeBound``.
 ///
-/// Since version 2 the body, each claim and each member go behind their length. A reader skips those of an unknown
-/// kind, and ignores fields that a newer release appends to them or to the whole.
+/// The body, each claim and each member go behind their length. A reader skips those of an unknown kind, and
+/// ignores fields that a newer release appends to them or to the whole.
 package enum GossipCodec {
-    package static let version = WireVersion.newest.rawValue
+    package static let version = WireVersion.current
     /// Members of one exchange; the membership protocol has its own, smaller bound.
     package static let membersMax = 1 << 16
 
-    package static func encode(_ datagram: GossipDatagram, as version: WireVersion = .newest) -> [UInt8] {
-        var writer = WireWriter(version: version)
+    package static func encode(_ datagram: GossipDatagram) -> [UInt8] {
+        var writer = WireWriter()
         writer.reserve(datagram.sizeBound)
-        writer.byte(version.rawValue)
+        writer.byte(version)
         writer.text(datagram.from)
         writer.skippable { encode(datagram.body, &$0) }
         writer.count(datagram.claims.count)
@@ -44,19 +44,19 @@ package enum GossipCodec {
 
     package static func decodeDatagram(_ bytes: [UInt8]) throws(SwarmError) -> GossipDatagram {
         var reader = WireReader(bytes, "a gossip datagram")
+        if bytes.first == 1 { return try reader.datagramOfVersion1() }
         try reader.readWireVersion()
         let from = try reader.text()
         let body = try reader.skippable { reader throws(SwarmError) in try reader.datagramBody() }
         let claims = try reader.list(each: 3, max: MembershipConfiguration.claimsPerDatagramMax) {
             reader throws(SwarmError) in try reader.skippable { reader throws(SwarmError) in try reader.claim() }
         }
-        if reader.wireVersion == .v1 { try reader.end() }
         return GossipDatagram(from: from, body: body ?? .gossip, claims: claims.compactMap(\.self))
     }
 
-    package static func encode(_ exchange: StateExchange, as version: WireVersion = .newest) -> [UInt8] {
-        var writer = WireWriter(version: version)
-        writer.byte(version.rawValue)
+    package static func encode(_ exchange: StateExchange) -> [UInt8] {
+        var writer = WireWriter()
+        writer.byte(version)
         writer.text(exchange.from)
         writer.count(exchange.members.count)
         for member in exchange.members {
@@ -77,7 +77,6 @@ package enum GossipCodec {
         let members = try reader.list(each: 10, max: membersMax) { reader throws(SwarmError) in
             try reader.skippable { reader throws(SwarmError) in try reader.member() }
         }
-        if reader.wireVersion == .v1 { try reader.end() }
         return StateExchange(from: from, members: members.compactMap(\.self))
     }
 }
@@ -117,6 +116,18 @@ extension WireWriter {
 }
 
 extension WireReader {
+    /// Release 0.5 sends this form, which has no lengths, to a host that it has not heard from.
+    fileprivate mutating func datagramOfVersion1() throws(SwarmError) -> GossipDatagram {
+        _ = try byte()
+        let from = try text()
+        let body = try datagramBody()
+        let claims = try list(each: 3, max: MembershipConfiguration.claimsPerDatagramMax) {
+            reader throws(SwarmError) in try reader.claim()
+        }
+        try end()
+        return GossipDatagram(from: from, body: body, claims: claims)
+    }
+
     fileprivate mutating func datagramBody() throws(SwarmError) -> GossipDatagram.Body {
         switch try byte() {
         case 1: return .ping(sequence: try number(), target: try text())

@@ -2,26 +2,22 @@ package import SwarmCore
 import SwarmModel
 package import SwarmNode
 
-/// Messages between nodes as bytes. The ``WireVersion``, the kind, the named fields (since version 2), then the
-/// kind's positional fields.
+/// Messages between nodes as bytes. The ``WireVersion``, the kind, the named fields, then the kind's positional fields.
 ///
 /// Decoding throws `unimplemented` for a well-formed message that only a newer release understands.
 package enum PeerMessageCodec {
-    package static let version = WireVersion.newest.rawValue
+    package static let version = WireVersion.current
 
     package enum Kind: UInt8, Sendable, CaseIterable {
         case raft = 1, toManager = 2, toAgent = 3, request = 4, answer = 5, refused = 6, ask = 7
         case relayToLeader = 8, relayToAgent = 9
     }
 
-    /// Version 1 leaves out the named fields and the agent's feature level.
-    package static func encode(
-        _ message: PeerMessage, as version: WireVersion = .newest
-    ) throws(SwarmError) -> [UInt8] {
-        var writer = WireWriter(version: version)
-        writer.byte(version.rawValue)
+    package static func encode(_ message: PeerMessage) throws(SwarmError) -> [UInt8] {
+        var writer = WireWriter()
+        writer.byte(version)
         writer.byte(Kind(of: message).rawValue)
-        if version > .v1 { try writer.fields(message.fields) }
+        try writer.fields(message.fields)
         try encodeFields(of: message, &writer)
         return writer.bytes
     }
@@ -192,7 +188,6 @@ extension WireReader {
     }
 
     fileprivate mutating func fields() throws(SwarmError) -> PeerFields {
-        guard wireVersion > .v1 else { return PeerFields() }
         let fields = try list(each: 3, max: PeerFields.maximumCount) { reader throws(SwarmError) in
             let name = try reader.text()
             guard let value = PackedValue(bytes: try reader.blob()) else {

@@ -50,7 +50,7 @@ extension WireWriter {
             byte(6)
             leaseRequest(request)
         }
-        if version > .v1, let level = message.featureLevel { number(UInt64(level.rawValue)) }
+        if let level = message.featureLevel { number(UInt64(level.rawValue)) }
     }
 
     mutating func dispatchMessage(_ message: DispatchMessage) throws(SwarmError) {
@@ -144,39 +144,7 @@ extension WireWriter {
             try object(config)
         case .endpoints(let service):
             byte(5)
-            if version == .v1 { try serviceEndpoints(service) } else { try object(service) }
-        }
-    }
-
-    private mutating func serviceEndpoints(_ service: ServiceEndpoints) throws(SwarmError) {
-        text(service.id)
-        text(service.name)
-        flag(service.isRoundRobin)
-        try addresses(service.virtualIPs)
-        try list(service.aliases.sorted { $0.key < $1.key }) { writer, item throws(SwarmError) in
-            writer.text(item.key)
-            writer.texts(item.value)
-        }
-        texts(service.networks)
-        try list(service.ports) { writer, port throws(SwarmError) in try writer.object(port) }
-        try list(service.endpoints) { writer, task throws(SwarmError) in
-            writer.text(task.taskID)
-            writer.text(task.nodeID)
-            writer.text(task.taskName)
-            writer.text(task.containerID)
-            writer.text(task.hostname)
-            try writer.addresses(task.addresses)
-            writer.flag(task.isServing)
-            try writer.optional(task.nodeAddress) { writer, address throws(SwarmError) in
-                writer.number(UInt64(address.value))
-            }
-        }
-    }
-
-    private mutating func addresses(_ addresses: [ObjectID: IPv4Address]) throws(SwarmError) {
-        try list(addresses.sorted { $0.key < $1.key }) { writer, item throws(SwarmError) in
-            writer.text(item.key)
-            writer.number(UInt64(item.value.value))
+            try object(service)
         }
     }
 }
@@ -221,8 +189,9 @@ extension WireReader {
         LeaseRequest(session: try sessionID(), sentAt: Instant(nanoseconds: Int64(bitPattern: try word())))
     }
 
+    /// A level below the floor is kept, so that the leader can refuse its node.
     private mutating func featureLevel() throws(SwarmError) -> FeatureLevel {
-        wireVersion == .v1 ? .base : max(.base, FeatureLevel(rawValue: UInt32(clamping: try number())))
+        FeatureLevel(rawValue: UInt32(clamping: try number()))
     }
 
     mutating func dispatchMessage() throws(SwarmError) -> DispatchMessage {
@@ -282,38 +251,8 @@ extension WireReader {
         case 2: return .network(try object(Network.self))
         case 3: return .secret(try object(Secret.self))
         case 4: return .config(try object(Config.self))
-        case 5: return .endpoints(try wireVersion == .v1 ? serviceEndpoints() : object(ServiceEndpoints.self))
+        case 5: return .endpoints(try object(ServiceEndpoints.self))
         case let other: throw unknown("assignment item \(other)")
         }
-    }
-
-    private mutating func serviceEndpoints() throws(SwarmError) -> ServiceEndpoints {
-        var service = ServiceEndpoints(id: try text(), name: try text(), isRoundRobin: try flag())
-        service.virtualIPs = try addresses()
-        let aliases = try list(each: 2) { reader throws(SwarmError) in (try reader.text(), try reader.texts())
-        }
-        service.aliases = Dictionary(aliases) { _, last in last }
-        service.networks = try texts()
-        service.ports = try list { reader throws(SwarmError) in try reader.object(PortConfig.self) }
-        let endpoints = try list(each: 8) { reader throws(SwarmError) in
-            TaskEndpoint(
-                taskID: try reader.text(), nodeID: try reader.text(), taskName: try reader.text(),
-                containerID: try reader.text(), hostname: try reader.text(), addresses: try reader.addresses(),
-                isServing: try reader.flag(),
-                nodeAddress: try reader.optional { reader throws(SwarmError) in try reader.address() })
-        }
-        service.endpoints = KeyedList(endpoints)
-        return service
-    }
-
-    private mutating func addresses() throws(SwarmError) -> [ObjectID: IPv4Address] {
-        let items = try list(each: 2) { reader throws(SwarmError) in (try reader.text(), try reader.address())
-        }
-        return Dictionary(items) { _, last in last }
-    }
-
-    private mutating func address() throws(SwarmError) -> IPv4Address {
-        guard let value = UInt32(exactly: try number()) else { throw damaged("an address is too large") }
-        return IPv4Address(value)
     }
 }

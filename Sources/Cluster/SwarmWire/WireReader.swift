@@ -1,4 +1,3 @@
-import FoundationEssentials
 import SwarmCore
 
 /// Reads what ``WireWriter`` wrote, and refuses everything else: no bytes make it trap, and no length or count
@@ -8,7 +7,6 @@ struct WireReader {
     private var index = 0
     /// Named in errors.
     private let what: String
-    private(set) var wireVersion = WireVersion.v1
 
     init(_ bytes: [UInt8], _ what: String) { (self.bytes, self.what) = (bytes, what) }
 
@@ -20,26 +18,22 @@ struct WireReader {
             "\(what) cannot be read (\(how) at byte \(index)): check that both nodes run compatible swarmd versions")
     }
 
-    /// The error for a kind that this build does not know: `unimplemented` where a newer peer may send one.
+    /// The error for a kind that this build does not know: a newer peer may send one.
     func unknown(_ kind: String) -> SwarmError {
-        guard wireVersion > .v1 else { return damaged("\(kind) is not known") }
-        return SwarmError(.unimplemented, "\(kind) in \(what) is not known to this release of swarmd")
+        SwarmError(.unimplemented, "\(kind) in \(what) is not known to this release of swarmd")
     }
 
     /// Reads the version that the rest is written in.
     mutating func readWireVersion() throws(SwarmError) {
         let number = try byte()
-        guard let known = WireVersion(rawValue: number) else { throw damaged("format \(number) is not known") }
-        wireVersion = known
+        guard number == WireVersion.current else { throw damaged("format \(number) is not known") }
     }
 
     /// Reads what ``WireWriter/skippable(_:)`` wrote, ignoring fields at its end. Returns nil for an unknown kind.
     mutating func skippable<Value>(
         _ read: (inout WireReader) throws(SwarmError) -> Value
     ) throws(SwarmError) -> Value? {
-        guard wireVersion > .v1 else { return try read(&self) }
         var inner = WireReader(try blob(), what)
-        inner.wireVersion = wireVersion
         do { return try read(&inner) } catch {
             guard error.code == .unimplemented else { throw error }
             return nil
@@ -131,18 +125,13 @@ struct WireReader {
         try list { reader throws(SwarmError) in try reader.text() }
     }
 
-    /// JSON nests at most as deep as its decoder allows (512).
     mutating func object<Value: Decodable>(_ type: Value.Type) throws(SwarmError) -> Value {
         let encoded = try blob()
-        do {
-            guard wireVersion == .v1 else { return try Packed.decode(type, from: encoded) }
-            return try JSONDecoder().decode(type, from: Data(encoded))
-        } catch { throw unreadable(type, error) }
+        do { return try Packed.decode(type, from: encoded) } catch { throw unreadable(type, error) }
     }
 
     /// An object in a request. One with unknown fields is refused: the leader could neither validate nor honor them.
     mutating func spec<Value: Codable>(_ type: Value.Type) throws(SwarmError) -> Value {
-        guard wireVersion > .v1 else { return try object(type) }
         let encoded = try blob()
         let decoded: (value: Value, unknown: UnknownFields)
         do { decoded = try Packed.decodeWithUnknownFields(type, from: encoded) } catch { throw unreadable(type, error) }

@@ -1,13 +1,9 @@
-import FoundationEssentials
 import SwarmCore
 
 /// Appends values to bytes: numbers in groups of seven bits, low group first (LEB128); texts and blobs behind their
-/// length; swarm objects as a blob, which is Docker's JSON in version 1 and packed since.
+/// length; swarm objects packed, as a blob.
 struct WireWriter {
     private(set) var bytes: [UInt8] = []
-    let version: WireVersion
-
-    init(version: WireVersion = .v1) { self.version = version }
 
     mutating func byte(_ value: UInt8) { bytes.append(value) }
     mutating func flag(_ value: Bool) { bytes.append(value ? 1 : 0) }
@@ -62,20 +58,16 @@ struct WireWriter {
 
     mutating func object(_ value: some Encodable) throws(SwarmError) {
         do {
-            guard version == .v1 else { return blob(try Packed.encode(value)) }
-            let encoder = JSONEncoder()
-            encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-            blob(Array(try encoder.encode(value)))
+            blob(try Packed.encode(value))
         } catch {
             throw SwarmError(
                 .internal, "a \(type(of: value)) cannot be written for another node", cause: "\(error)")
         }
     }
 
-    /// Since version 2, the content goes behind its length, so that a reader can skip what it does not know.
+    /// The content goes behind its length, so that a reader can skip what it does not know.
     mutating func skippable(_ write: (inout WireWriter) -> Void) {
-        guard version > .v1 else { return write(&self) }
-        var inner = WireWriter(version: version)
+        var inner = WireWriter()
         write(&inner)
         blob(inner.bytes)
     }

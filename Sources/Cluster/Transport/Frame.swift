@@ -51,8 +51,6 @@ struct Frame {
 struct FrameDecoder {
     /// Largest body that is taken; small until the peer is known.
     var bodyBytesMax: Int
-    /// Set once both ends have negotiated a version in which a newer peer may send such frames.
-    var skipsUnknownKinds = false
     private var buffer = ByteBuffer()
 
     init(bodyBytesMax: Int) { self.bodyBytesMax = bodyBytesMax }
@@ -61,14 +59,10 @@ struct FrameDecoder {
         if buffer.readableBytes == 0 { buffer = bytes } else { buffer.writeBuffer(&bytes) }
     }
 
-    /// The next whole frame, or nil when more bytes are needed.
+    /// The next whole frame, or nil when more bytes are needed. It skips the kinds of a newer release.
     mutating func next() throws(SwarmError) -> Frame? {
         while let (code, body) = try nextOfAnyKind() {
             if let kind = FrameKind(rawValue: code) { return Frame(kind: kind, body: body) }
-            guard skipsUnknownKinds else {
-                throw SwarmError(
-                    .invalidArgument, "received a frame of unknown kind \(code): the peer may run a newer swarmd")
-            }
         }
         return nil
     }

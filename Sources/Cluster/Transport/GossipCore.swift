@@ -23,16 +23,12 @@ final class GossipCore {
     /// A datagram socket that broke is opened anew after so long.
     static let rebindPause = TimeAmount.milliseconds(200)
     static let datagramsPerRead = 16
-    static let maximumKnownVersions = 16_384
 
     let loop: any EventLoop
     let place: Place
     let counters: GossipCounters
     let logger: Logger
     let callbacks: Callbacks
-    let protocols: ProtocolRange
-    /// The version of each host's last stream or datagram. Datagrams have no handshake, so other hosts get the oldest.
-    private var versions: [String: WireVersion] = [:]
     var ring: KeyRing
     private(set) var identity: NodeIdentity
     private var contexts: TLSContexts?
@@ -48,9 +44,8 @@ final class GossipCore {
 
     init(
         loop: any EventLoop, place: Place, ring: KeyRing, identity: NodeIdentity, counters: GossipCounters,
-        protocols: ProtocolRange, logger: Logger, callbacks: Callbacks
+        logger: Logger, callbacks: Callbacks
     ) {
-        self.protocols = protocols
         (self.loop, self.place, self.ring, self.identity) = (loop, place, ring, identity)
         (self.counters, self.logger, self.callbacks) = (counters, logger, callbacks)
     }
@@ -60,7 +55,7 @@ final class GossipCore {
     /// The port; nil when another one must be tried.
     func listen() -> EventLoopFuture<Result<UInt16?, SwarmError>> {
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocols: protocols)
+            contexts = try TLSContexts(identity, protocols: .gossip)
         } catch { return loop.makeSucceededFuture(.failure(error)) }
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = place
@@ -160,11 +155,6 @@ final class GossipCore {
 
     // MARK: Datagrams
 
-    func note(_ version: WireVersion, of host: String) {
-        if versions.count >= Self.maximumKnownVersions { versions = [:] }
-        versions[host] = min(version, protocols.newest)
-    }
-
     fileprivate func received(_ envelope: AddressedEnvelope<ByteBuffer>) {
         let sealed = Array(envelope.data.readableBytesView)
         let host = envelope.remoteAddress.host
@@ -173,7 +163,6 @@ final class GossipCore {
             do throws(SwarmError) {
                 let datagram = try GossipCodec.decodeDatagram(bytes)
                 counters.count { $0.datagramsReceived += 1 }
-                if let version = bytes.first.flatMap(WireVersion.init) { note(version, of: host) }
                 let port = UInt16(envelope.remoteAddress.port ?? 0)
                 callbacks.receive(.received(datagram, from: PeerAddress(host: host, port: port)))
             } catch {
@@ -196,7 +185,7 @@ final class GossipCore {
         guard let datagrams, let remote = try? SocketAddress(ipAddress: address.host, port: Int(address.port))
         else { return }
         counters.count { $0.datagramsSent += 1 }
-        let sealed = ring.seal(GossipCodec.encode(datagram, as: versions[address.host] ?? .v1))
+        let sealed = ring.seal(GossipCodec.encode(datagram))
         datagrams.writeAndFlush(
             AddressedEnvelope(remoteAddress: remote, data: ByteBuffer(bytes: sealed)), promise: nil)
     }
@@ -219,7 +208,7 @@ final class GossipCore {
             open(.ping(sequence: sequence, target: target), to: address)
         case .answerExchange(let ticket, let exchange):
             guard let stream = asking.removeValue(forKey: ticket) else { return }
-            stream.answer(Frame(kind: .exchangeAnswer, body: GossipCodec.encode(exchange, as: stream.version)))
+            stream.answer(Frame(kind: .exchangeAnswer, body: GossipCodec.encode(exchange)))
         case .answerStreamPing(let ticket):
             asking.removeValue(forKey: ticket)?.answer(Frame(kind: .pingAnswer))
         case .senderDoubted(let member, let address):
@@ -319,7 +308,7 @@ final class GossipCore {
             return
         }
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocols: protocols)
+            contexts = try TLSContexts(identity, protocols: .gossip)
             self.identity = identity
         } catch {
             logger.error(

@@ -27,8 +27,6 @@ final class GossipStream: ChannelInboundHandler {
     private(set) var host = "unknown"
     /// Under which the machine answers.
     var ticket: UInt64?
-    /// Negotiated in the TLS handshake.
-    private(set) var version = WireVersion.v1
     private var principal: NodePrincipal?
     private var decoder = FrameDecoder(bodyBytesMax: GossipStream.strangerBytesMax)
     private var context: ChannelHandlerContext?
@@ -58,19 +56,16 @@ final class GossipStream: ChannelInboundHandler {
             return
         }
         guard !isOver, principal == nil else { return }
-        guard let agreed = core.protocols.version(of: negotiated) else {
-            end("the peer does not support \(core.protocols)")
+        guard negotiated == WireProtocol.gossip.name else {
+            end("the peer does not support \(WireProtocol.gossip)")
             return
         }
-        version = agreed
-        decoder.skipsUnknownKinds = agreed > .v1
         do throws(SwarmError) {
             principal = try core.judge(proof.chain ?? [])
             decoder.bodyBytesMax = GossipTransport.exchangeBytesMax
-            core.note(version, of: host)
             switch purpose {
             case .exchange(_, let exchange):
-                write(Frame(kind: .exchange, body: GossipCodec.encode(exchange, as: version)))
+                write(Frame(kind: .exchange, body: GossipCodec.encode(exchange)))
             case .ping(_, let target): write(Frame(kind: .ping, body: Array(target.utf8)))
             case .accepted: break
             }

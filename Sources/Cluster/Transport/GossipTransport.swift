@@ -4,7 +4,6 @@ package import Membership
 package import NIOCore
 import NIOPosix
 package import SwarmCore
-package import SwarmWire
 import Synchronization
 
 /// Gossip on the wire: sealed datagrams, and TLS streams for exchanges and for pings where datagrams are swallowed;
@@ -43,7 +42,6 @@ package final class GossipTransport: Sendable {
     /// - Parameter receive: called in order on one event loop; must not block.
     package init(
         listenHost: String, port: UInt16, ring: KeyRing, identity: NodeIdentity,
-        newestVersion: WireVersion = .newest,
         loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next(), logger: Logger,
         now: @escaping @Sendable () -> Timestamp, receive: @escaping @Sendable (MembershipEvent) -> Void
     ) {
@@ -53,7 +51,7 @@ package final class GossipTransport: Sendable {
             GossipCore(
                 loop: loop, place: GossipCore.Place(host: listenHost, port: port), ring: ring,
                 identity: identity,
-                counters: counters, protocols: .gossip(upTo: newestVersion), logger: logger,
+                counters: counters, logger: logger,
                 callbacks: GossipCore.Callbacks(now: now, receive: receive)),
             eventLoop: loop)
     }

@@ -4,7 +4,6 @@ import NIOCore
 import NIOSSL
 import NIOTLS
 import SwarmCore
-import SwarmWire
 
 /// One TLS connection with a node, or with a stranger; all of it happens on the transport's event loop.
 ///
@@ -47,8 +46,6 @@ final class PeerConnection: ChannelInboundHandler {
     let openedAt = NIODeadline.now()
 
     private(set) var stage = Stage.handshake
-    /// Negotiated in the TLS handshake.
-    private(set) var version = WireVersion.v1
     private(set) var principal: NodePrincipal?
     /// When the first certificate of the peer's chain ends; a peer that renews its own dials anew long before.
     private var trustedUntil: Timestamp?
@@ -119,12 +116,15 @@ final class PeerConnection: ChannelInboundHandler {
 
     private func shookHands(_ negotiated: String?) {
         guard stage == .handshake else { return }
-        guard let agreed = core.protocols.version(of: negotiated) else {
-            end(SwarmError(.unauthenticated, "the peer does not support \(core.protocols)"))
+        if let refusal = WireProtocol.peers.refusal(of: negotiated, at: host) {
+            core.distrusts(self, refusal)
+            refuse(refusal)
             return
         }
-        version = agreed
-        decoder.skipsUnknownKinds = agreed > .v1
+        guard negotiated == WireProtocol.peers.name else {
+            end(SwarmError(.unauthenticated, "the peer does not support \(WireProtocol.peers)"))
+            return
+        }
         guard let chain = proof.chain else {
             guard opener == .peer else {
                 end(SwarmError(.unauthenticated, "the peer presented no certificate"))

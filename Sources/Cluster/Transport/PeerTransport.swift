@@ -5,7 +5,7 @@ import NIOPosix
 package import SwarmCore
 package import SwarmModel
 package import SwarmNode
-package import SwarmWire
+import SwarmWire
 import Synchronization
 
 /// Messages and calls between nodes over mutual TLS 1.3 (decision 13).
@@ -49,8 +49,6 @@ package final class PeerTransport: Sendable {
         package var strangerCalls: Set<String> = []
         /// Names of calls whose answers may take their time; they have bounds of their own, and are in nobody's way.
         package var patientCalls: Set<String> = []
-        /// The newest protocol version to offer; tests lower it to stand in for an older release.
-        package var newestVersion = WireVersion.newest
 
         package init() {}
     }
@@ -142,7 +140,7 @@ package final class PeerTransport: Sendable {
         case .request, .ask, .answer, .refused: delivery = .once
         }
         do throws(SwarmError) {
-            let bytes = try PeerMessageCodec.encode(message, as: configuration.newestVersion)
+            let bytes = try PeerMessageCodec.encode(message)
             guard bytes.count <= configuration.frameBytesMax else {
                 throw SwarmError(
                     .resourceExhausted,

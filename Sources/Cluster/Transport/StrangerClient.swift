@@ -31,7 +31,7 @@ package enum StrangerClient {
         guard (1...PeerCall.nameBytesMax).contains(call.name.utf8.count) else {
             throw SwarmError(.invalidArgument, "the call \(call.name) has too long a name")
         }
-        let context = try TLSContexts.stranger(protocols: .peers())
+        let context = try TLSContexts.stranger(protocols: .peers)
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let promise = loop.makePromise(of: Result<[UInt8], SwarmError>.self)
         ClientBootstrap(group: loop)
@@ -95,12 +95,12 @@ private final class StrangerHandler: ChannelInboundHandler {
             return
         }
         do throws(SwarmError) {
-            guard let version = ProtocolRange.peers().version(of: negotiated), let chain = proof.chain else {
+            if let refusal = WireProtocol.peers.refusal(of: negotiated, at: endpoint.host) { throw refusal }
+            guard negotiated == WireProtocol.peers.name, let chain = proof.chain else {
                 throw SwarmError(
                     .unauthenticated,
-                    "\(endpoint) is not a swarm manager: it does not support \(ProtocolRange.peers())")
+                    "\(endpoint) is not a swarm manager: it does not support \(WireProtocol.peers)")
             }
-            decoder.skipsUnknownKinds = version > .v1
             try trust(chain)
             isCalled = true
             var buffer = ByteBuffer()

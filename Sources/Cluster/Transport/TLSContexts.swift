@@ -16,7 +16,7 @@ struct TLSContexts: Sendable {
     let server: NIOSSLContext
 
     /// Both ends must have one of the `protocols` in common (ALPN).
-    init(_ identity: NodeIdentity, protocols: ProtocolRange) throws(SwarmError) {
+    init(_ identity: NodeIdentity, protocols: WireProtocol) throws(SwarmError) {
         do {
             let chain = try identity.chain.map {
                 NIOSSLCertificateSource.certificate(try NIOSSLCertificate(bytes: $0.der, format: .der))
@@ -38,13 +38,13 @@ struct TLSContexts: Sendable {
     }
 
     /// The client end of a node that has no certificate.
-    static func stranger(protocols: ProtocolRange) throws(SwarmError) -> NIOSSLContext {
+    static func stranger(protocols: WireProtocol) throws(SwarmError) -> NIOSSLContext {
         do {
             return try NIOSSLContext(configuration: common(.makeClientConfiguration(), protocols))
         } catch { throw SwarmError(.internal, "TLS cannot be set up", cause: words(error)) }
     }
 
-    private static func common(_ configuration: TLSConfiguration, _ protocols: ProtocolRange) -> TLSConfiguration
+    private static func common(_ configuration: TLSConfiguration, _ protocols: WireProtocol) -> TLSConfiguration
     {
         var configuration = configuration
         configuration.minimumTLSVersion = .tlsv13

@@ -331,7 +331,7 @@ extension TransportCore {
             return
         }
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocols: protocols)
+            contexts = try TLSContexts(identity, protocols: .peers)
         } catch {
             logger.error(
                 "failed to load the renewed certificate; keeping the old one", metadata: ["error": "\(error)"])

@@ -62,13 +62,11 @@ final class TransportCore {
         nextCall = generator.next()
     }
 
-    var protocols: ProtocolRange { .peers(upTo: configuration.newestVersion) }
-
     // MARK: Listening
 
     func listen() -> EventLoopFuture<Result<UInt16, SwarmError>> {
         do throws(SwarmError) {
-            contexts = try TLSContexts(identity, protocols: protocols)
+            contexts = try TLSContexts(identity, protocols: .peers)
         } catch { return loop.makeSucceededFuture(.failure(error)) }
         let bound = NIOLoopBound(self, eventLoop: loop)
         let place = "\(configuration.listenHost):\(configuration.listenPort)"
@@ -207,8 +205,7 @@ final class TransportCore {
         while connection.isWritable, connection.isUsable, !peer.queue.isEmpty {
             var batch = ByteBuffer()
             while batch.readableBytes < Self.batchBytes, let item = peer.queue.popFirst() {
-                guard let frame = frame(item.frame, for: connection) else { continue }
-                frame.write(to: &batch)
+                item.frame.write(to: &batch)
                 if case .call(let number) = item.delivery { peer.calls[number]?.connection = connection }
                 sent += 1
             }
@@ -217,22 +214,6 @@ final class TransportCore {
         }
         connection.wroteMessages()
         shared.count { $0.framesSent += sent }
-    }
-
-    /// Messages are queued in the newest version, because the peer's is only known once it is connected.
-    private func frame(_ frame: Frame, for connection: PeerConnection) -> Frame? {
-        guard frame.kind == .message, connection.version < configuration.newestVersion else { return frame }
-        do throws(SwarmError) {
-            let body = try PeerMessageCodec.encode(PeerMessageCodec.decode(frame.body), as: connection.version)
-            guard body.count <= configuration.frameBytesMax else {
-                throw SwarmError(.resourceExhausted, "a message of \(body.count) bytes is too large for that peer")
-            }
-            return Frame(kind: .message, body: body)
-        } catch {
-            shared.count { $0.framesDropped += 1 }
-            logger.error("failed to send a message to a peer", metadata: metadata(connection, "\(error)"))
-            return nil
-        }
     }
 
     func writable(_ connection: PeerConnection) {

@@ -6,7 +6,7 @@ import SwarmNode
 import SwarmWire
 import Testing
 
-/// Bytes for an older release, and bytes from a newer one.
+/// Bytes from other releases.
 @Suite struct VersionTests {
     private let claim = LeaderClaim(epoch: 1, term: 2, nodeID: "m")
 
@@ -14,32 +14,19 @@ import Testing
         .request(number: 7, request, freshTokens: nil, leader: claim)
     }
 
-    @Test func `version 1 is the released encoding, without level or fields`() throws {
-        let session = SessionID(leader: claim, number: 3)
-        let beat = try PeerMessage.toManager(.beat(session, version: 4)).setting(PeerField("trace"), to: "abc")
-        let released: [UInt8] = [1, 2, 2, 1, 2, 1, 109, 3, 4]
-        #expect(try PeerMessageCodec.encode(beat, as: .v1) == released)
-        #expect(try PeerMessageCodec.decode(released) == .toManager(.beat(session, version: 4, level: .base)))
-        #expect(
-            try PeerMessageCodec.encode(request(.createConfig(ConfigSpec(name: "a"))), as: .v1)
-                == [1, 4, 7, 1, 2, 1, 109, 0, 12, 12] + #"{"Name":"a"}"#.utf8)
+    @Test func `the first datagram of release 0.5 is read`() throws {
+        let bytes: [UInt8] = [1, 1, 97, 3, 5, 1, 1, 98, 6, 4]
         let datagram = GossipDatagram(
             from: "a", body: .ack(sequence: 5), claims: [Claim(subject: "b", incarnation: 6, content: .left)])
-        #expect(GossipCodec.encode(datagram, as: .v1) == [1, 1, 97, 3, 5, 1, 1, 98, 6, 4])
+        #expect(try GossipCodec.decodeDatagram(bytes) == datagram)
+        for damaged in bytes.indices.map({ Array(bytes.prefix($0)) }) + [bytes + [0]] {
+            #expect(throws: SwarmError.self) { try GossipCodec.decodeDatagram(damaged) }
+        }
     }
 
-    @Test(arguments: 1...10) func `every message can be sent in version 1`(seed: UInt64) throws {
-        var generated = Generated(seed: seed)
-        for message in generated.messages() {
-            let bytes = try PeerMessageCodec.encode(message, as: .v1)
-            let read = try PeerMessageCodec.decode(bytes)
-            #expect(try PeerMessageCodec.encode(read, as: .v1) == bytes)
-            // Agents' messages lose their level.
-            #expect(read == message || [.toManager, .relayToLeader].contains(PeerMessageCodec.Kind(of: message)))
-        }
-        let (datagram, exchange) = (generated.datagram(1), generated.exchange())
-        #expect(try GossipCodec.decodeDatagram(GossipCodec.encode(datagram, as: .v1)) == datagram)
-        #expect(try GossipCodec.decodeExchange(GossipCodec.encode(exchange, as: .v1)) == exchange)
+    @Test func `a level below the floor arrives as it was reported`() throws {
+        let beat = AgentMessage.beat(SessionID(leader: claim, number: 3), version: 4, level: FeatureLevel(rawValue: 5))
+        #expect(try PeerMessageCodec.decode([2, 2, 0, 2, 1, 2, 1, 109, 3, 4, 5]) == .toManager(beat))
     }
 
     @Test func `any message carries fields, known or not`() throws {
@@ -55,12 +42,11 @@ import Testing
         }
     }
 
-    @Test func `requests for a resource of any kind arrive unchanged, and are not sent in version 1`() throws {
+    @Test func `requests for a resource of any kind arrive unchanged`() throws {
         let spec = CustomResourceSpec(kind: "planet", name: "x", labels: ["a": "b"], payload: try PackedValue([1, 2]))
         for asked in [ResourceRequest.create(spec), .update(id: "i", version: 3, spec), .remove(kind: "k", id: "i")] {
             let message = request(.resource(asked))
             #expect(try PeerMessageCodec.decode(PeerMessageCodec.encode(message)) == message)
-            #expect(throws: SwarmError(.unimplemented, "")) { try PeerMessageCodec.encode(message, as: .v1) }
         }
     }
 

@@ -4,7 +4,6 @@ import Membership
 import NIOCore
 import NIOPosix
 import SwarmCore
-import SwarmWire
 import Synchronization
 import Testing
 import Transport
@@ -17,13 +16,13 @@ final class TestMember: Sendable {
     let log = Record<String>()
     private let boundPort = Mutex<UInt16>(0)
 
-    init(_ identity: NodeIdentity, ring: KeyRing, at now: Timestamp = testTime, version: WireVersion = .newest) {
+    init(_ identity: NodeIdentity, ring: KeyRing, at now: Timestamp = testTime) {
         nodeID = identity.principal.nodeID
         let (events, log) = (events, log)
         var logger = Logger(label: "gossip") { _ in RecordingLog(lines: log) }
         logger.logLevel = .debug
         transport = GossipTransport(
-            listenHost: "127.0.0.1", port: 0, ring: ring, identity: identity, newestVersion: version, logger: logger,
+            listenHost: "127.0.0.1", port: 0, ring: ring, identity: identity, logger: logger,
             now: { now }, receive: { events.append($0) })
     }
 

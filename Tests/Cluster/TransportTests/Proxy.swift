@@ -84,7 +84,7 @@ enum Raw {
     static func exchange(_ bytes: [UInt8], port: UInt16, tls: Bool) async throws -> Bool {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateVerification = .none
-        configuration.applicationProtocols = ["swarm/1"]
+        configuration.applicationProtocols = ["swarm/2"]
         let context = try NIOSSLContext(configuration: configuration)
         let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelInitializer { channel in

@@ -1,23 +1,24 @@
 import ClusterSecurity
 import Dispatching
 import LibCrypto
-import Membership
 import NIOCore
 import NIOPosix
 import NIOSSL
 import NIOTLS
 import SwarmCore
+import SwarmModel
 import SwarmNode
 import SwarmWire
 import Testing
 import Transport
 
 private let messageFrame: UInt8 = 8
+private let refusalFrame: UInt8 = 3
 
 /// Nodes of different releases on loopback.
 @Suite(.serialized) struct VersionTests {
-    /// Plays a newer release: it sends frames as they are given, and records those that come back.
-    private final class NewerPeer: ChannelInboundHandler {
+    /// Plays another release: it sends frames as they are given, and records the messages and refusals that come back.
+    private final class OtherPeer: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
         typealias OutboundOut = ByteBuffer
 
@@ -43,29 +44,33 @@ private let messageFrame: UInt8 = 8
             var bytes = unwrapInboundIn(data)
             unread.writeBuffer(&bytes)
             while let frame = unread.readLengthPrefixedSlice(as: UInt32.self)?.readableBytesView {
-                if frame.first == messageFrame { received.append(Array(frame.dropFirst())) }
+                guard frame.first == messageFrame || frame.first == refusalFrame else { continue }
+                received.append(Array(frame.dropFirst()))
             }
         }
     }
 
-    @Test(arguments: WireVersion.allCases, WireVersion.allCases)
-    func `two nodes use the newest version that both support`(dialer: WireVersion, acceptor: WireVersion) async throws {
-        let cluster = try TestCluster()
-        let a = try await TestNode(cluster.identity(manager("a"))) { $0.newestVersion = dialer }.start()
-        let b = try await TestNode(cluster.identity(manager("b"))) {
-            ($0.newestVersion, $0.strangerCalls) = (acceptor, ["echo"])
-        }.start()
-        let message = try PeerMessage.refused(number: 1).setting(PeerField("trace"), to: "abc")
-        let expected = min(dialer, acceptor) == .v1 ? message.withoutFields : message
-        for (sender, receiver) in [(a, b), (b, a)] {
-            sender.transport.send(message, to: receiver.route)
-            #expect(await receiver.received.wait { !$0.isEmpty })
-            #expect(receiver.received.all.map(\.message) == [expected])
-        }
-        let echo = PeerCall(name: "echo", body: [1])
-        #expect(try await StrangerClient.call(echo, address: b.address, trust: { _ in }, timeout: .seconds(15)) == [1])
-        await a.transport.shutdown()
-        await b.transport.shutdown()
+    @Test func `a node of release 0.1 is told the way forward, and is logged`() async throws {
+        let node = try await TestNode(TestCluster().identity(manager("a"))).start()
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.certificateVerification = .none
+        configuration.applicationProtocols = ["swarm/1"]
+        let tls = try NIOSSLContext(configuration: configuration)
+        let answers = Record<[UInt8]>()
+        let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandlers(
+                        NIOSSLClientHandler(context: tls, serverHostname: nil), OtherPeer([], answers))
+                }
+            }
+            .connect(host: "127.0.0.1", port: Int(node.port)).get()
+        #expect(await answers.wait { !$0.isEmpty })
+        let refusal = try ErrorCodec.decode(#require(answers.all.first))
+        #expect(refusal.code == .failedPrecondition && refusal.message.hasSuffix(FeatureLevel.wayForward))
+        #expect(node.log.all.contains { $0.contains(FeatureLevel.wayForward) })
+        try? await channel.close()
+        await node.transport.shutdown()
     }
 
     @Test func `unknown frames and messages are skipped, and an unknown request is refused`() async throws {
@@ -90,7 +95,7 @@ private let messageFrame: UInt8 = 8
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandlers(
-                        NIOSSLClientHandler(context: tls, serverHostname: nil), NewerPeer(frames, answers))
+                        NIOSSLClientHandler(context: tls, serverHostname: nil), OtherPeer(frames, answers))
                 }
             }
             .connect(host: "127.0.0.1", port: Int(node.port)).get()
@@ -101,24 +106,5 @@ private let messageFrame: UInt8 = 8
         #expect(node.transport.statistics.unsupported == 2 && node.transport.statistics.malformed == 0)
         try? await channel.close()
         await node.transport.shutdown()
-    }
-
-    @Test(arguments: WireVersion.allCases)
-    func `gossip works before and after a stream has negotiated its version`(version: WireVersion) async throws {
-        let cluster = try TestCluster()
-        let ring = KeyRing(purpose: .gossip, primary: .generate(), older: [])
-        let a = try await TestMember(cluster.identity(manager("a")), ring: ring).start()
-        let b = try await TestMember(cluster.identity(worker("b")), ring: ring, version: version).start()
-        let datagram = GossipDatagram(from: a.nodeID, body: .ack(sequence: 1))
-        a.transport.perform(.send(datagram, to: b.address))
-        #expect(await b.events.wait { $0.count == 1 })
-        a.transport.perform(.openExchange(ticket: 1, to: b.address, a.exchange()))
-        #expect(await b.events.wait { $0.count == 2 })
-        a.transport.perform(.send(datagram, to: b.address))
-        #expect(await b.events.wait { $0.count == 3 })
-        let received = MembershipEvent.received(datagram, from: a.address)
-        #expect(b.events.all == [received, .exchangeRequested(ticket: 1, a.exchange()), received])
-        await a.transport.shutdown()
-        await b.transport.shutdown()
     }
 }

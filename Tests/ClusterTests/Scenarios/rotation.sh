@@ -109,7 +109,7 @@ cluster add 6
 says 'remote CA does not match fingerprint' cluster ctl 6 swarm join --token "$token" 198.18.0.11:2377
 knock() { # what a manager answers to whoever shows the certificate in a file
   nsenter --net="/run/netns/$CLUSTER_NAME-client" timeout 5 openssl s_client -quiet -connect 198.18.0.11:2377 \
-    -alpn swarm/1 -cert "$1" -key "$1" </dev/null 2>/dev/null | tr -d '\0' || true
+    -alpn swarm/2 -cert "$1" -key "$1" </dev/null 2>/dev/null | tr -d '\0' || true
 }
 grep -aq 'missed a rotation of the CA' <<<"$(knock "$CLUSTER_DIR/stolen.pem")" || fail "the stolen certificate: $(knock "$CLUSTER_DIR/stolen.pem")"
 grep -aq 'missed a rotation of the CA' <<<"$(knock "$identity")" && fail "node 4's own certificate is refused"

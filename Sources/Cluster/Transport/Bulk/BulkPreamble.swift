@@ -2,8 +2,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// What a bulk connection begins with, before TLS: a TLS session cannot move to another event loop. An older node takes
-/// it for a broken handshake, and closes.
+/// What a bulk connection begins with, before TLS: a TLS session cannot move to another event loop.
 final class BulkPreamble: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer

@@ -5,7 +5,6 @@ import NIOPosix
 import NIOSSL
 package import SwarmCore
 package import SwarmNode
-import SwarmWire
 import Synchronization
 
 /// Connections for large transfers between nodes: mutual TLS on the peers' port, but on threads of their own, so that
@@ -38,7 +37,7 @@ package final class BulkTransport: Sendable {
         var limiter: RateLimiter = .logTopics
     }
 
-    private static let protocols: ProtocolRange = ProtocolRange(family: "swarm-bulk", newest: .v1)
+    private static let protocols = WireProtocol(name: "swarm-bulk/1")
     /// Started by the first connection, and never shut down.
     private static let loops = MultiThreadedEventLoopGroup(numberOfThreads: 2)
 
@@ -133,7 +132,7 @@ package final class BulkTransport: Sendable {
     }
 
     func check(negotiated: String?) throws(SwarmError) {
-        guard Self.protocols.version(of: negotiated) == nil else { return }
+        guard negotiated != Self.protocols.name else { return }
         throw SwarmError(.unauthenticated, "the peer does not support \(Self.protocols)")
     }
 
