@@ -1,4 +1,3 @@
-import CNetlink
 import Glibc
 import LoadBalancer
 import Logging
@@ -15,20 +14,13 @@ extension KernelNetwork {
     }
 
     func openUplink(_ network: DesiredNetwork, _ uplink: Uplink, mac: MACAddress?) throws(SwarmError) {
-        let (device, former) = (try uplinkDevice(), observed.networks[network.id]?.uplink)
+        let device = try uplinkDevice()
         let mac = mac ?? MACAddress(derivedFrom: uplink.hostAddress)
         observed.nextUplink = max(observed.nextUplink, uplink.number + 1)
         try device.create(
             uplink, for: network, mac: mac, inner: try handles(network.id).netlink, namespace: networkPath(network.id))
-        var created = ObservedUplink(
+        observed.networks[network.id]?.uplink = ObservedUplink(
             name: uplink.name(prefix: device.prefix), uplink: uplink, mac: mac, isWorking: true)
-        if let former, former.uplink == nil {
-            // The bridged link of release 0.1.0. Its connections continue over the new one.
-            for route in former.routes { try device.setRoute(route, through: uplink, isPresent: true, replaces: true) }
-            created.routes = former.routes
-            try device.host.deleteLink(former.name)
-        }
-        observed.networks[network.id]?.uplink = created
         networkHandles[network.id]?.uplinkAddress = uplink.networkAddress
     }
 
@@ -53,34 +45,12 @@ extension KernelNetwork {
         }
     }
 
-    /// Release 0.1.0 routed every subnet on the host. A task with TCP connections from that time keeps a route to its
-    /// own address until they end. UDP flows start again through NAT.
+    /// UDP flows start again through NAT.
     func removeHostRoute(_ network: DesiredNetwork) throws(SwarmError) {
-        let (subnet, isSwarmNetwork) = (network.subnet.canonical, network.vni != nil || network.isIngress)
-        let kept = isSwarmNetwork ? (try? addressesWithDirectConnections(in: subnet)) ?? [] : []
-        try setHostRoutes(network.id, Set(kept.map { IPv4Subnet($0, prefixLength: 32) }))
+        let subnet = network.subnet.canonical
+        try setHostRoutes(network.id, [])
         forget(.udp, in: configuration.hostNamespace) { $0.directAddress.map(subnet.contains) == true }
         forget(.udp, in: networkPath(network.id)) { subnet.contains($0.source) != subnet.contains($0.answerer) }
-    }
-
-    /// Removes the routes that ``removeHostRoute(_:)`` kept, once their connections or their tasks have ended.
-    func removeUnusedHostRoutes() {
-        guard let desired else { return }
-        for (id, network) in desired.networks {
-            guard let routes = observed.networks[id]?.uplink?.routes, routes.contains(where: { $0.prefixLength == 32 }),
-                let used = try? addressesWithDirectConnections(in: network.subnet)
-            else { continue }
-            let tasks = Set(desired.sandboxes.values.flatMap(\.interfaces).map(\.address))
-                .union(network.remotes.nodesByAddress.keys)
-            let kept = used.intersection(tasks)
-            try? setHostRoutes(id, routes.filter { $0.prefixLength < 32 || kept.contains($0.address) })
-        }
-    }
-
-    private func addressesWithDirectConnections(in subnet: IPv4Subnet) throws(SwarmError) -> Set<IPv4Address> {
-        let socket = try inHost { () throws(SwarmError) in try NetlinkSocket(NETLINK_NETFILTER) }
-        let flows = try socket.flows(.tcp) { !$0.isClosed && $0.directAddress.map(subnet.contains) == true }
-        return Set(flows.compactMap(\.directAddress))
     }
 
     // MARK: - Containers

@@ -8,13 +8,11 @@ package enum NetworkWatcher {
     private static let (pause, pauseAfterFailure): (Duration, Duration) = (.milliseconds(100), .seconds(1))
     /// For the few settings that the kernel sends no notification for.
     private static let pollInterval: Duration = .seconds(1)
-    /// For the host routes that connections from before an upgrade still need.
-    private static let routeInterval: Duration = .seconds(5)
 
     /// Returns when the task is cancelled or the network is shut down.
     package static func run(_ network: isolated KernelNetwork) async {
         let poller: EventPoller = EventPoller()
-        var (nextPoll, nextRouteCheck): (ContinuousClock.Instant, ContinuousClock.Instant) = (.now, .now)
+        var nextPoll = ContinuousClock.now
         while !Task.isCancelled, case let sockets = network.eventSockets, !sockets.isEmpty {
             let wait: Double = max(0, (nextPoll - .now) / .milliseconds(1))
             let ready: [EventSocket] = await poller.wait(for: sockets, milliseconds: Int32(wait) + 1)
@@ -31,10 +29,6 @@ package enum NetworkWatcher {
                 nextPoll = .now + Ticks.delay(every: pollInterval)
                 network.repairSettings()
                 network.reportFirewallChange()
-            }
-            if ContinuousClock.now >= nextRouteCheck {
-                nextRouteCheck = .now + routeInterval
-                network.removeUnusedHostRoutes()
             }
         }
     }

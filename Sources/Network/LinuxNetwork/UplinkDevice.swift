@@ -48,14 +48,12 @@ struct UplinkDevice {
     }
 
     /// Adds or removes a route of the host through the uplink.
-    /// An existing route to the same destination is an error, unless `replaces` is set.
-    func setRoute(
-        _ destination: IPv4Subnet, through uplink: Uplink, isPresent: Bool, replaces: Bool = false
-    ) throws(SwarmError) {
+    /// An existing route to the same destination is an error.
+    func setRoute(_ destination: IPv4Subnet, through uplink: Uplink, isPresent: Bool) throws(SwarmError) {
         let route = NetlinkSocket.Route(
             destination: destination, table: 254, type: RouteType.unicast, gateway: uplink.networkAddress,
             index: try host.index(of: uplink.name(prefix: prefix)))
-        try host.setRoute(route, isPresent: isPresent, replaces: replaces)
+        try host.setRoute(route, isPresent: isPresent, replaces: false)
     }
 
     /// `innerAddress` is the address of the network's end, if that end is up and carries the default route.

@@ -54,12 +54,8 @@ struct HostPlanner {
             if network.vni == nil, !network.isIngress {
                 table.hostPath = HostPath(gateway: network.gateway, isHostAddress: connection.isRouted)
             }
-            if network.isIngress { table.ingressRules = IngressFilter.forwardRules(of: network) }
-            if connection.hasStaleRoute {
-                // The host's old rules do not masquerade the uplink's address, so egress switches after they changed.
-                afterwards += [.setGateway(networkID: network.id, table), .removeHostRoute(network)]
-                table.translatesEgress = false
-            }
+            if network.isIngress { table.ingressRules = IngressFilter.forwardRules }
+            if connection.hasStaleRoute { afterwards.append(.removeHostRoute(network)) }
             if table != observed.networks[network.id]?.gatewayTable {
                 plan.operations.append(.setGateway(networkID: network.id, table))
             }

@@ -1,26 +1,18 @@
 package import LoadBalancer
-import SwarmCore
 
 /// The rules that let only load balancers open connections to tasks on the ingress network.
 ///
 /// A balancer sends nothing but published ports, so the rules name no port and no task. They need no updates, and
 /// never cut a connection that is draining. The local balancer's packets come from the uplink. Those of other nodes
-/// have a ``MACAddress/init(doorOf:)`` as their source, in every release.
+/// have a ``MACAddress/init(doorOf:)`` as their source.
 package enum IngressFilter {
     private static let tasks: String = "\"p*\""
 
     /// For the forward hook, which sees bridged packets and those that a task sends through its gateway.
-    static func forwardRules(of network: DesiredNetwork) -> [String] {
-        let own: [IPv4Address] = [network.gateway, network.nodeAddress].compactMap(\.self)
-        var rules: [String] = ["ct direction reply accept"]
-        rules += ["iifname", "oifname"].map { "\($0) \"\(Uplink.innerName)\" accept" }
-        // An older node routes for its tasks, which gives their packets its balancer's hardware address.
-        rules.append("ip saddr \(network.subnet.canonical) ip saddr != \(RuleText.set(own)) drop")
-        if let ipv6 = network.ipv6 {
-            rules.append("ip6 saddr \(ipv6.ipv6) ip6 saddr != \(RuleText.set(own.map(ipv6.address))) drop")
-        }
-        return rules + ["\(RuleText.fromDoor) accept", "drop"]
-    }
+    static let forwardRules: [String] = [
+        "ct direction reply accept", "iifname \"\(Uplink.innerName)\" accept", "oifname \"\(Uplink.innerName)\" accept",
+        "\(RuleText.fromDoor) accept", "drop",
+    ]
 
     /// Stops what the IP hooks cannot: a task with a balancer's hardware address, and frames such as ARP and VLAN.
     package static var bridgeTable: WholeTable {

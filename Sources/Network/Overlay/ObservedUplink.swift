@@ -5,7 +5,7 @@ package import SwarmCore
 package struct ObservedUplink: Sendable, Equatable {
     /// Of the host's end.
     package var name: String
-    /// Nil for the ingress link of release 0.1.0, which was a bridge port and held an address of the subnet.
+    /// Nil if the link's name has no uplink's number. Such a link is replaced.
     package var uplink: Uplink?
     package var mac: MACAddress?
     /// Both ends exist, are up and have their addresses, and the network's default route uses them.

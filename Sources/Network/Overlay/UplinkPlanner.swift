@@ -42,8 +42,7 @@ struct UplinkPlanner {
         let subnet: IPv4Subnet = network.subnet.canonical
         var routes: Set<IPv4Subnet> = found?.routes ?? []
         if kept == nil || found?.isWorking != true || (mac != nil && found?.mac != mac) {
-            // The bridged link of release 0.1.0 is replaced without a gap, and hands its route to the new one.
-            if found?.uplink != nil {
+            if found != nil {
                 plan.operations.append(.closeUplink(networkID: network.id))
                 routes = []
             }

@@ -44,14 +44,14 @@ import Testing
             sendDirectlyAndThroughGateways()
             expectOnlyPublishedPorts()
 
-            // Node 1 runs an earlier release, and node 2 is upgraded from one.
-            for node in [1, 2] { removeFilter(from: node) }
+            // A restart restores the filter.
+            removeFilter(from: 2)
             try await cluster.restart(2)
             await nodes.apply()
             sendDirectlyAndThroughGateways()
             expectOnlyPublishedPorts()
 
-            removeFilter(from: 2)
+            for node in [1, 2] { removeFilter(from: node) }
             sendDirectlyAndThroughGateways()
             #expect(await eventually { !cluster.inside(server, "nft list table inet t").contains("packets 0 ") })
         }

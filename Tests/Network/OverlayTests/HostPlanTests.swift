@@ -62,7 +62,7 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
         #expect(NetworkPlanner.plan(desired, from: observed).refusals.isEmpty == isPublished)
     }
 
-    @Test mutating func `an overlay loses its host route only after the host masquerades its uplink`() {
+    @Test mutating func `an overlay loses its host route only after it translates its own addresses`() {
         desired.networks["net"]?.vni = 4097
         observed.networks["net"] = ObservedNetwork()
         observed.networks["net"]?.uplink = ObservedUplink(
@@ -76,7 +76,20 @@ private func port(_ number: UInt16, _ backends: [String], on address: String = "
             default: nil
             }
         }
-        #expect(steps == ["ports", "host", "translate", "unroute"])
+        #expect(steps == ["translate", "host", "unroute"])
+    }
+
+    @Test mutating func `a link to the host that is no uplink is replaced`() {
+        observed.networks["net"] = ObservedNetwork()
+        observed.networks["net"]?.uplink = ObservedUplink(name: "swm-3", uplink: nil, mac: nil, isWorking: false)
+        let steps = operations.compactMap { operation in
+            switch operation {
+            case .closeUplink: "close"
+            case .openUplink: "open"
+            default: nil
+            }
+        }
+        #expect(steps == ["close", "open"])
     }
 
     @Test mutating func `an uplink avoids link-local addresses that the host uses`() {

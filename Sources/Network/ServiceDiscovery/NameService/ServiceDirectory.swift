@@ -46,7 +46,7 @@ package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     package var replicas: [IPv4Address]?
     /// They are not forwarded while their slot has no task.
     package var slotHostnames: [String]?
-    /// Nil if there are none, as in the records of older releases.
+    /// Nil if there are none.
     private var storedFallbacks: KeyedList<EndpointRecord>?
 
     /// The tasks that do not serve. They have only their own names, and only where no serving task has the same.
