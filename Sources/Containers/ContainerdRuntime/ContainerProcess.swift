@@ -6,12 +6,6 @@ struct ContainerProcess: Sendable {
     var pid: Int
     var containerID: String
 
-    /// The process ID of the container's shim, which is this process's parent.
-    var shim: pid_t? {
-        guard let parent = ProcessTable.parent(of: pid_t(clamping: pid)) else { return nil }
-        return ShimProcess.read(parent)?.id == containerID ? parent : nil
-    }
-
     /// False for a zombie, and for a number that has passed to a process outside the container.
     var isAlive: Bool { isInContainer && ![nil, "Z", "X"].contains(ProcessTable.state(in: "/proc/\(pid)")) }
 

@@ -55,12 +55,6 @@ package actor ContainerdSupervisor {
     /// Returns once a containerd answers on ``socket``.
     package func start() async throws(SwarmError) {
         try makeDirectories()
-        if let old = runningProcess(), InheritedSignalMask.affects(old) {
-            logger.info(
-                "restarting containerd, which an earlier swarmd started with signals blocked; containers keep running",
-                metadata: ["process.id": "\(old)"])
-            await terminate(old)
-        }
         if let adopted = runningProcess() {
             processID = adopted
             executable = Self.keep("/proc/\(adopted)/exe")
@@ -199,9 +193,10 @@ package actor ContainerdSupervisor {
         }
         let (log, kept) = (log.path, Self.keep(file.path))
         let searchPath = configured.programDirectories.joined(separator: ":")
+        // After a downgrade, release 0.5 would restart a containerd that lacks the second variable.
         var command = Program(
             file.path, ["--config", configurationPath],
-            environment: ["PATH=" + searchPath, InheritedSignalMask.cleanMarker])
+            environment: ["PATH=" + searchPath, "SWARMD_CLEAN_SIGNAL_MASK=1"])
         // The next daemon recognizes it by this name.
         if !file.path.hasSuffix("containerd") { command.name = "containerd" }
         let process = try command.startDetached(logFile: log).id

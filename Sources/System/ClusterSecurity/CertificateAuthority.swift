@@ -123,7 +123,7 @@ package struct CertificateAuthority: Sendable {
         return [leaf] + (crossSigned.map { [$0] } ?? [])
     }
 
-    /// Releases before 0.5 refuse a certificate that outlives its root. From the root's last day on, nodes need one.
+    /// A certificate ends no later than its root. From the root's last day on, nodes need one that outlives it.
     private func latestEnd(at now: Timestamp) -> Int64 { now + Self.backdate < root.validUntil ? root.notAfter : .max }
 
     /// What every certificate of `node` names beside its subject.

@@ -79,9 +79,4 @@ import Testing
             #expect(processes.allSatisfy { $0.own == $0.value }, "\(processes)")
         }
     }
-
-    @Test func `the scores of release 0.4 are taken back`() {
-        var scores = OwnScores(added: [350])
-        #expect(scores.raise([350, 500, 800], by: 0, initial: 500) == [350: 0, 500: 0, 800: 800])
-    }
 }

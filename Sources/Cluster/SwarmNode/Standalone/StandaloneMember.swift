@@ -33,7 +33,7 @@ package struct StandaloneMember: Sendable, Equatable {
     let dnsOptions: [String]
     /// `--dns-search`.
     let dnsSearch: [String]
-    /// An older swarmd made it without a network: only its process knows its namespace, and nothing can be added to it.
+    /// Its record names no network namespace: only its process knows that, and nothing can be added to it.
     let isSealed: Bool
     let addedCapabilities: [String]?
     /// The volumes that it may write to.

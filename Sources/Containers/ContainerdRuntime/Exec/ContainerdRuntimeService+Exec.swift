@@ -114,14 +114,9 @@ extension ContainerdRuntimeService {
     private func startProcess(of info: ExecInfo) async throws(SwarmError) -> Int {
         let record = table[info.containerID].record
         let score = record?.runtime == NodeRuntimes.crun ? record?.process?.oomScoreAdj : nil
-        let start: @Sendable () async throws(SwarmError) -> Int = { [client] () throws(SwarmError) in
-            let pid = try await client.startProcess(info.containerID, execID: info.id)
-            if let score { ExecOOMScore.set(score, of: ContainerProcess(pid: pid, containerID: info.containerID)) }
-            return pid
-        }
-        guard supervisor != nil, let pid = table[info.containerID].pid else { return try await start() }
-        return try await InheritedSignalMask.startExec(
-            in: ContainerProcess(pid: pid, containerID: info.containerID), logger: logger, start)
+        let pid = try await client.startProcess(info.containerID, execID: info.id)
+        if let score { ExecOOMScore.set(score, of: ContainerProcess(pid: pid, containerID: info.containerID)) }
+        return pid
     }
 
     private func register(
@@ -202,9 +197,7 @@ extension ContainerdRuntimeService {
         _ request: ExecRequest, in record: ContainerRecord, hostPID: Int?
     ) throws(SwarmError) -> OCISpecification.Process {
         guard var process = record.process else {
-            throw SwarmError(
-                .failedPrecondition,
-                "container \(record.id) was created by an older swarmd, which did not record its process settings")
+            throw SwarmError(.failedPrecondition, "the record of container \(record.id) lacks its process settings")
         }
         process.args = request.command
         process.terminal = request.tty ? true : nil

@@ -10,7 +10,6 @@ package struct ContainerMemory: Sendable {
     fileprivate struct Container: Sendable {
         let record: ContainerRecord
         let group: ResourceGroup
-        let process: Int?
     }
 
     /// A container with more has small ones, and is ranked by these.
@@ -62,7 +61,7 @@ package struct ContainerMemory: Sendable {
         let record: ContainerRecord = container.record
         return ContainerScores(
             file: runtime.recordFiles.privateDirectory(of: record.id) + "/scores.json",
-            initial: Int(record.process?.oomScoreAdj ?? 0), firstProcess: container.process.map { pid_t($0) })
+            initial: Int(record.process?.oomScoreAdj ?? 0))
     }
 
     /// The keeper is smaller than the daemon, and has its score.
@@ -113,7 +112,7 @@ package struct ContainerMemory: Sendable {
 extension ContainerdRuntimeService {
     fileprivate var running: [ContainerMemory.Container] {
         table.entries.values.filter { $0.pid != nil }.compactMap(\.record).map {
-            ContainerMemory.Container(record: $0, group: controlGroup(of: $0), process: table[$0.id].pid)
+            ContainerMemory.Container(record: $0, group: controlGroup(of: $0))
         }
     }
 

@@ -6,12 +6,9 @@ package struct OwnScores: Sendable, Equatable, Codable {
     private static let highest: Int = 1000
 
     /// The program's own score, by each value that was last read or written.
-    private var known: [Int: Int]
+    private var known: [Int: Int] = [:]
 
-    /// `added` are values that stand for a score of 0.
-    package init(added: [Int] = []) {
-        known = Dictionary(added.filter { (1..<Self.highest).contains($0) }.map { ($0, 0) }) { first, _ in first }
-    }
+    package init() {}
 
     /// Returns the new value for each of `present`. The runtime gives `initial` to every process that it starts.
     /// A negative score, which takes a privilege, stays.

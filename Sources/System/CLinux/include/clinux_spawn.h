@@ -14,11 +14,6 @@ int clinux_spawn(
     struct clinux_spawn_options options, pid_t *process);
 /// pipe(2) with both ends close-on-exec.
 int clinux_pipe(int ends[2]);
-struct clinux_child_tracer;
-/// Until `clinux_unblock_children_end`, every program that `parent` starts begins with no signal blocked. Uses
-/// ptrace(2). Returns NULL with errno if `parent` cannot be traced.
-struct clinux_child_tracer *clinux_unblock_children_begin(pid_t parent);
-void clinux_unblock_children_end(struct clinux_child_tracer *tracer);
 /// Whether somebody accepts connections on the unix socket at `path`: 1 or 0.
 int clinux_unix_socket_accepts(const char *path);
 #endif

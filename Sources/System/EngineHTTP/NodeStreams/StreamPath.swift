@@ -60,7 +60,7 @@ final class StreamPath: Sendable {
             }
             problem = error
         } catch {
-            // A relay's own failure, such as being too old to relay, tells nothing about the node.
+            // A relay's own failure tells nothing about the node.
             guard hop == node else { return nil }
             problem = error
         }
