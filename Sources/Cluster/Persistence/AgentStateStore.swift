@@ -40,9 +40,6 @@ package final class AgentStateStore: Sendable {
     /// Writes what waits without a pause, if the disk takes it.
     package nonisolated(nonsending) func flush() async { await worker.flush() }
 
-    /// Also merges the saved changes into their lists. Releases before 0.4 can read the file only in that form.
-    package func compact() async { await worker.compact() }
-
     /// Writes what waits, if the disk takes it, and closes the file.
     package func shutdown() async { await worker.shutdown() }
 
@@ -200,19 +197,7 @@ private actor AgentStateWorker {
         if (try? write(held)) == nil { pending.putBack(held) }
     }
 
-    func compact() {
-        flush()
-        guard !isClosed, let epoch = written?.head.epoch, let assignment = writtenAssignment else { return }
-        do throws(SwarmError) {
-            try write(HeldAssignment(epoch: epoch, assignment: assignment), rewriting: journal.services)
-        } catch {
-            let remedy = "this release can read the file; before a downgrade, free some space and restart swarmd"
-            warn(SwarmError(error.code, "\(error.message); \(remedy)"))
-        }
-    }
-
-    /// - Parameter services: unchanged ones, whose lists are written all the same.
-    private func write(_ held: HeldAssignment, rewriting services: [ObjectID] = []) throws(SwarmError) {
+    private func write(_ held: HeldAssignment) throws(SwarmError) {
         let connection = try open()
         var head = Head(nodeID: held.assignment.nodeID, epoch: held.epoch)
         // Equal versions mean equal items within one epoch only.
@@ -221,7 +206,6 @@ private actor AgentStateWorker {
         if let former = written.take(), isKnown { (head, fingerprints) = former } else { journal = EndpointJournal() }
         let former = isKnown ? writtenAssignment : nil
         var delta = former.map(held.assignment.delta(since:)) ?? held.assignment.delta(from: fingerprints)
-        delta.changed += services.compactMap { held.assignment.services[id: $0] }.map { .endpoints($0) }
         var rows = Rows()
         for changes in delta.endpointChanges {
             if let service = held.assignment.services[id: changes.serviceID],
@@ -314,7 +298,7 @@ private actor AgentStateWorker {
 
     func shutdown() {
         // What is lost here the next session brings.
-        compact()
+        flush()
         (isClosed, connection) = (true, nil)
     }
 

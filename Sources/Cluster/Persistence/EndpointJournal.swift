@@ -18,8 +18,6 @@ struct EndpointJournal {
 
     private var sizes: [ObjectID: (rows: UInt64, tasks: Int)] = [:]
 
-    var services: [ObjectID] { sizes.keys.sorted() }
-
     func hasRoom(for changes: EndpointChanges, of service: ServiceEndpoints) -> Bool {
         (sizes[service.id]?.tasks ?? 0) + changes.count < max(Self.smallestLimit, service.endpoints.count)
     }

@@ -78,7 +78,7 @@ import Testing
         await writing.shutdown()
     }
 
-    @Test func `a task's change is saved alone, survives a crash, and is merged at the end`() async throws {
+    @Test func `a task's change is saved alone, and survives a crash`() async throws {
         let writing = store(Rings.first)
         var held = HeldAssignment(epoch: 2, assignment: assignment())
         var endpoint = held.assignment.services[0].endpoints[0]
@@ -99,7 +99,6 @@ import Testing
                 }
                 #expect(await reading.load() == held)
                 await reading.shutdown()
-                #expect(try SQLiteConnection(path: copy).query(query).isEmpty)
             }
         }
         #expect(journalSizes.allSatisfy { (1...64).contains($0) })
