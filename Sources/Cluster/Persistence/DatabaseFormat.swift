@@ -14,12 +14,16 @@ package enum DatabaseFormat {
     /// It reads the header directly, because SQLite may write when it opens a file. This process must not have the
     /// database open: closing any descriptor of a file releases the process's locks on it.
     package static func check(_ path: String) throws(SwarmError) {
+        if let version = version(of: path) { try DataFormat.check(version, of: path) }
+    }
+
+    /// Nil for a file that is missing, is damaged or has no format. As for ``check(_:)``, it must not be open.
+    static func version(of path: String) -> Int? {
         guard let header = try? FileReader(path)?.read(applicationOffset + 4), header.count == applicationOffset + 4,
             header.starts(with: magic)
-        else { return }
+        else { return nil }
         let version = header[applicationOffset + 2]
-        guard header.suffix(4).reduce(0, { $0 << 8 | Int64($1) }) == applicationID(of: version) else { return }
-        try DataFormat.check(Int(version), of: path)
+        return header.suffix(4).reduce(0, { $0 << 8 | Int64($1) }) == applicationID(of: version) ? Int(version) : nil
     }
 
     /// Writes this build's format into the file itself, not only into its journal, so that ``check(_:)`` sees it.

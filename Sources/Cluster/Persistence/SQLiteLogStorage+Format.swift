@@ -9,15 +9,15 @@ package struct Resealing: Sendable {
     package init() {}
 }
 
-/// The file's layout, what it was before, and under which key it lies.
+/// The file's layout, and under which key it lies.
 extension SQLiteLogStorage {
     /// `PRAGMA user_version`: whether a sealed file may hold clear records must not depend on the records.
-    private enum Form: Int64 { case unmade = 0, clear = 1, sealed = 2 }
+    enum Form: Int64 { case unmade = 0, clear = 1, sealed = 2 }
 
     /// Entries that are sealed anew in one transaction.
     private static let resealedEntriesMax = 64
 
-    private static let tables = [
+    static let tables = [
         "CREATE TABLE log_state (id INTEGER PRIMARY KEY CHECK (id = 1), record BLOB NOT NULL) STRICT",
         "CREATE TABLE log_entry (log_index INTEGER PRIMARY KEY, term INTEGER NOT NULL, kind INTEGER NOT NULL, "
             + "record BLOB NOT NULL) STRICT",
@@ -46,39 +46,14 @@ extension SQLiteLogStorage {
     }
 
     private func make(_ form: Form) throws(SwarmError) {
-        guard try !hasTable("log_state") else { throw damaged("format number", "it is missing") }
-        let former = try hasTable("entry") ? EarlierLog.read(connection, path) : nil
-        var head: StoredSnapshot?
-        if let former, former.snapshotIndex > 0 {
-            let file = try beginSnapshot(
-                index: former.snapshotIndex, term: former.snapshotTerm, configuration: nil,
-                byteCount: former.snapshot.count)
-            defer { abandon(file) }
-            _ = try file.write(former.snapshot)
-            head = file.head
+        guard try connection.query("SELECT 1 FROM sqlite_master").isEmpty else {
+            throw damaged("format number", "it is missing")
         }
         try write { () throws(SwarmError) in
             for table in Self.tables { try connection.execute(table) }
             try writeState(LogState())
             try connection.execute("PRAGMA user_version = \(form.rawValue)")
-            guard let former else { return }
-            try take(over: former, head)
-            try EarlierLog.remove(connection)
         }
-    }
-
-    /// In the transaction that is open.
-    private func take(over former: RecoveredState, _ head: StoredSnapshot?) throws(SwarmError) {
-        var next = LogState(hardState: former.hardState, lastIndex: former.snapshotIndex, snapshot: head)
-        for entry in former.entries {
-            try insert(entry)
-            next.lastIndex = entry.index
-        }
-        try writeState(next)
-    }
-
-    func hasTable(_ name: String) throws(SwarmError) -> Bool {
-        try !connection.query("SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", [.text(name)]).isEmpty
     }
 
     // MARK: Keys
@@ -162,62 +137,5 @@ extension SQLiteLogStorage {
     ) throws(SwarmError) {
         if isNeedless { return }
         if isInTransaction { try body() } else { try write(body) }
-    }
-}
-
-/// The layout of the first release, which knew one node, no keys and no pieces.
-private enum EarlierLog {
-    static func read(_ connection: SQLiteConnection, _ path: String) throws(SwarmError) -> RecoveredState {
-        var state = RecoveredState()
-        for row in try connection.query("SELECT term, vote, checksum FROM hard_state") {
-            guard case .integer(let term) = row[0] else { throw damaged(path, "hard state") }
-            var vote: Int64?
-            if case .integer(let member) = row[1] { vote = member }
-            guard row[2] == checksum([term, vote ?? -1], []) else { throw damaged(path, "hard state") }
-            state.hardState = HardState(term: Term(bitPattern: term), vote: vote.map { MemberID(bitPattern: $0) })
-        }
-        for row in try connection.query("SELECT log_index, term, image, checksum FROM snapshot") {
-            guard case .integer(let index) = row[0], case .integer(let term) = row[1], case .blob(let image) = row[2],
-                row[3] == checksum([index, term], image)
-            else { throw damaged(path, "snapshot") }
-            (state.snapshotIndex, state.snapshotTerm) = (LogIndex(bitPattern: index), Term(bitPattern: term))
-            state.snapshot = image
-        }
-        for row in try connection.query(
-            "SELECT log_index, term, kind, payload, checksum FROM entry ORDER BY log_index")
-        {
-            let last = state.entries.last?.index ?? state.snapshotIndex
-            guard case .integer(let index) = row[0], case .integer(let term) = row[1],
-                case .integer(let rawKind) = row[2], case .blob(let payload) = row[3],
-                row[4] == checksum([index, term, rawKind], payload),
-                let kind = UInt8(exactly: rawKind).flatMap(Entry.Kind.init(rawValue:))
-            else { throw damaged(path, "entry after index \(last)") }
-            let position = LogIndex(bitPattern: index)
-            guard position > state.snapshotIndex else { continue }
-            guard position == last + 1 else { throw damaged(path, "entry after index \(last)") }
-            state.entries.append(
-                Entry(term: Term(bitPattern: term), index: position, kind: kind, payload: payload))
-        }
-        return state
-    }
-
-    static func remove(_ connection: SQLiteConnection) throws(SwarmError) {
-        for table in ["entry", "hard_state", "snapshot"] { try connection.execute("DROP TABLE \(table)") }
-    }
-
-    private static func damaged(_ path: String, _ what: String) -> SwarmError {
-        Damage.error(path, what, "its checksum does not match")
-    }
-
-    private static func checksum(_ numbers: [Int64], _ bytes: [UInt8]) -> SQLiteConnection.Value {
-        var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for number in numbers {
-            for shift in stride(from: 0, to: 64, by: 8) {
-                hash = (hash ^ (UInt64(bitPattern: number) >> UInt64(shift) & 0xFF)) &* 0x100_0000_01b3
-            }
-        }
-        for byte in bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        hash ^= hash >> 29
-        return .integer(Int64(bitPattern: hash &* 0x94D0_49BB_1331_11EB))
     }
 }

@@ -71,23 +71,4 @@ extension SQLiteLogStorage {
         _ = try new.write(old.read())
         return new.head
     }
-
-    /// Images were rows in pieces before they had files.
-    func takeOverRows() throws(SwarmError) {
-        guard try hasTable("snapshot_piece") else { return }
-        if let head = state.snapshot {
-            // A row's number: the generation above 20 bits, the piece below.
-            let first = Int64(bitPattern: head.generation) << 20
-            _ = try SnapshotFile(head: head, seal: imageSeal).writeRecords(while: { true }) {
-                number throws(SwarmError) in
-                let rows = try connection.query(
-                    "SELECT record FROM snapshot_piece WHERE id = ?", [.integer(first + Int64(number))])
-                guard case .blob(let record)? = rows.first?.first else {
-                    throw damaged("snapshot at index \(head.index), piece \(number)", "it is missing")
-                }
-                return record
-            }
-        }
-        try write { () throws(SwarmError) in try connection.execute("DROP TABLE snapshot_piece") }
-    }
 }

@@ -150,7 +150,6 @@ package final class SQLiteLogStorage {
     /// What is stored, the tail on top of the file.
     func takeUp() throws(SwarmError) {
         state = try readState()
-        try takeOverRows()
         (rowsThrough, recent) = (state.lastIndex, [])
         tail.begin(round: state.round, isFolded: false)
         let records = try tail.read(round: state.round, entrySeal)
@@ -212,7 +211,7 @@ package final class SQLiteLogStorage {
             try write { () throws(SwarmError) in
                 try connection.execute("DELETE FROM log_entry WHERE log_index <= ?", [Self.value(next.snapshotIndex)])
                 try connection.execute("DELETE FROM log_entry WHERE log_index > ?", [Self.value(kept)])
-                if former == nil { for entry in later { try insert(entry) } }
+                if former == nil { for entry in later { try Self.insert(entry, into: connection, entrySeal) } }
                 try writeState(stored)
             }
         } catch {
@@ -225,12 +224,12 @@ package final class SQLiteLogStorage {
         if next.snapshot != formerSnapshot { removeGarbage() }
     }
 
-    func insert(_ entry: Entry) throws(SwarmError) {
+    static func insert(_ entry: Entry, into connection: SQLiteConnection, _ seal: RecordSeal) throws(SwarmError) {
         try connection.execute(
             "INSERT INTO log_entry VALUES (?, ?, ?, ?)",
             [
                 Self.value(entry.index), Self.value(entry.term), .integer(Int64(entry.kind.rawValue)),
-                .blob(entrySeal.close(entry.payload, at: Self.place(of: entry))),
+                .blob(seal.close(entry.payload, at: Self.place(of: entry))),
             ])
     }
 
@@ -268,8 +267,10 @@ package final class SQLiteLogStorage {
         if mustEmptyJournal, (try? connection.emptyJournal()) != nil { mustEmptyJournal = false }
     }
 
-    func writeState(_ state: LogState) throws(SwarmError) {
-        let record = entrySeal.close(state.encoded(), at: LogState.place)
+    func writeState(_ state: LogState) throws(SwarmError) { try Self.write(state, to: connection, entrySeal) }
+
+    static func write(_ state: LogState, to connection: SQLiteConnection, _ seal: RecordSeal) throws(SwarmError) {
+        let record = seal.close(state.encoded(), at: LogState.place)
         try connection.execute("INSERT OR REPLACE INTO log_state VALUES (1, ?)", [.blob(record)])
     }
 

@@ -12,7 +12,7 @@ struct SnapshotFile: Sendable {
     let head: StoredSnapshot
     let seal: RecordSeal
 
-    private static func name(_ log: String, _ generation: UInt64?) -> String {
+    static func name(_ log: String, _ generation: UInt64?) -> String {
         log + "-snapshot-" + (generation.map(String.init) ?? "")
     }
     var path: String { Self.name(seal.path, head.generation) }
@@ -20,17 +20,6 @@ struct SnapshotFile: Sendable {
     /// - Parameter isWanted: asked before each piece.
     /// - Returns: whether all of it is on the disk; if not, or if it throws, nothing is left of it.
     func write(_ image: [UInt8], while isWanted: () -> Bool = { true }) throws(SwarmError) -> Bool {
-        try writeRecords(while: isWanted) { number in
-            let start = number * StoredSnapshot.pieceByteCount
-            let end = min(start + StoredSnapshot.pieceByteCount, head.byteCount)
-            return seal.close(Array(image[start..<end]), at: place(of: number))
-        }
-    }
-
-    /// As ``write(_:while:)``, of pieces that are sealed already.
-    func writeRecords(
-        while isWanted: () -> Bool, _ record: (Int) throws(SwarmError) -> [UInt8]
-    ) throws(SwarmError) -> Bool {
         do throws(SwarmError) {
             guard isWanted() else { return false }
             let file = try FileWriter(path)
@@ -39,7 +28,9 @@ struct SnapshotFile: Sendable {
                     remove()
                     return false
                 }
-                try file.write(record(number))
+                let start = number * StoredSnapshot.pieceByteCount
+                let end = min(start + StoredSnapshot.pieceByteCount, head.byteCount)
+                try file.write(seal.close(Array(image[start..<end]), at: place(of: number)))
                 if number % Self.unsyncedPiecesMax == Self.unsyncedPiecesMax - 1 { try file.sync() }
             }
             try file.sync()

@@ -34,6 +34,8 @@ package enum Daemon {
         guard !configuration.stopsKeeper else { return try KeeperProcess.stop(keeperFiles) }
         let formats = StoredFormats(dataDirectory: configuration.dataDirectory)
         try formats.check()
+        let migration = NodeMigration(
+            dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory, logger: logger)
         guard !configuration.stopsContainers else {
             for case .unix(let path) in try configuration.addresses() {
                 guard unsafe clinux_unix_socket_accepts(path) == 0 else {
@@ -42,6 +44,7 @@ package enum Daemon {
                         "cannot stop the containers: a daemon is serving \(path) and would restart them. Stop it first")
                 }
             }
+            migration.run()
             let runtime = RuntimeConfiguration(
                 dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
                 containerdSocket: configuration.containerdSocket)
@@ -54,11 +57,11 @@ package enum Daemon {
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }
         let tracing = try DaemonTracing.start(configuration, logger: logger)
         try StateDirectory.make(configuration.dataDirectory)
-        var networking = KernelNetwork.Configuration(runDirectory: configuration.runDirectory + "/network")
-        networking.userChainHold = UserChainHold(
-            dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory)
-        formats.stamp(logger: logger)
         try StateDirectory.make(configuration.runDirectory)
+        migration.run()
+        var networking = KernelNetwork.Configuration(runDirectory: configuration.runDirectory + "/network")
+        networking.userChainHold = UserChainHold(dataDirectory: configuration.dataDirectory)
+        formats.stamp(logger: logger)
         let sockets = try APISockets(configuration)
         if configuration.removesEverything { try KeeperProcess.stop(keeperFiles) }
         let keeper = KeeperSupervisor(keeperFiles, apiSockets: sockets.paths, logger: logger)

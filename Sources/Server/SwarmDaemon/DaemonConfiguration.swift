@@ -92,7 +92,7 @@ package struct DaemonConfiguration: Sendable, Equatable {
         traces = TraceSettings(environment: environment)
         var parser = SettingsParser(self)
         do throws(SwarmError) {
-            try parser.read(file, isInUse: isInUse)
+            try parser.read(file, overrides: SettingsMigration.keptPaths(in: file, isInUse: isInUse))
             try parser.read(environment: environment)
             try parser.read(arguments: arguments)
             self = parser.configuration

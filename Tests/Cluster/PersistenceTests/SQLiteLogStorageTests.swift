@@ -140,23 +140,6 @@ import Testing
         #expect(ClusterConfiguration(encoded: last.payload) == ClusterConfiguration(voters: [2]))
     }
 
-    @Test func `the first release's file is taken over, clear or sealed`() throws {
-        for isSealed in [false, true] {
-            let scratch = Scratch()
-            try EarlierFile.make(scratch.database)
-            let storage =
-                isSealed
-                ? try Rings.storage(scratch.database, Rings.first) : try SQLiteLogStorage(path: scratch.database)
-            let state = try storage.recover()
-            #expect(state.hardState == HardState(term: 3, vote: nil))
-            #expect((state.snapshotIndex, state.snapshotTerm) == (2, 1))
-            #expect(state.snapshot == [5, 6, 7])
-            #expect(state.entries == [Batches.entry(3, term: 3)])
-            try storage.persist(Batches.batch(1, [Batches.entry(4)]))
-            #expect(try storage.recover().entries.count == 2)
-        }
-    }
-
     @Test func `every commit is synced`() throws {
         let scratch = Scratch()
         let connection = try SQLiteConnection(path: scratch.database)
@@ -199,41 +182,4 @@ private actor Counter {
     private(set) var values: [Int] = []
 
     func add(_ value: Int) { values.append(value) }
-}
-
-/// A file as the first release wrote it, made here from its own description.
-enum EarlierFile {
-    static func make(_ path: String) throws {
-        let connection = try SQLiteConnection(path: path)
-        try connection.execute(
-            "CREATE TABLE entry (log_index INTEGER PRIMARY KEY, term INTEGER NOT NULL, kind INTEGER NOT NULL, "
-                + "payload BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT")
-        try connection.execute(
-            "CREATE TABLE hard_state (id INTEGER PRIMARY KEY CHECK (id = 1), term INTEGER NOT NULL, vote INTEGER, "
-                + "checksum INTEGER NOT NULL) STRICT")
-        try connection.execute(
-            "CREATE TABLE snapshot (id INTEGER PRIMARY KEY CHECK (id = 1), log_index INTEGER NOT NULL, "
-                + "term INTEGER NOT NULL, image BLOB NOT NULL, checksum INTEGER NOT NULL) STRICT")
-        try connection.execute(
-            "INSERT INTO hard_state VALUES (1, 3, NULL, ?)", [.integer(checksum([3, -1], []))])
-        try connection.execute(
-            "INSERT INTO snapshot VALUES (1, 2, 1, ?, ?)",
-            [.blob([5, 6, 7]), .integer(checksum([2, 1], [5, 6, 7]))])
-        let entry = Batches.entry(3, term: 3)
-        try connection.execute(
-            "INSERT INTO entry VALUES (3, 3, 1, ?, ?)",
-            [.blob(entry.payload), .integer(checksum([3, 3, 1], entry.payload))])
-    }
-
-    private static func checksum(_ numbers: [Int64], _ bytes: [UInt8]) -> Int64 {
-        var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for number in numbers {
-            for shift in stride(from: 0, to: 64, by: 8) {
-                hash = (hash ^ (UInt64(bitPattern: number) >> UInt64(shift) & 0xFF)) &* 0x100_0000_01b3
-            }
-        }
-        for byte in bytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        hash ^= hash >> 29
-        return Int64(bitPattern: hash &* 0x94D0_49BB_1331_11EB)
-    }
 }

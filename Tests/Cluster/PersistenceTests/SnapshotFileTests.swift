@@ -5,7 +5,7 @@ import Testing
 
 @testable import Persistence
 
-/// The image of a snapshot lies in a file that the log names: damage there, what a crash leaves, and what was before.
+/// The image of a snapshot lies in a file that the log names: damage there, and what a crash leaves.
 @Suite struct SnapshotFileTests {
     /// Three pieces, the last a short one.
     private static let image = (0..<(2 << 20 + 77)).map { UInt8(truncatingIfNeeded: $0 / 4099) }
@@ -60,31 +60,5 @@ import Testing
         Files.write(scratch.database + "-snapshot-7", Array(whole[..<5000]))
         #expect(try open(scratch, true).recover().snapshot == Self.image)
         #expect(scratch.images == [path])
-    }
-
-    @Test(arguments: [false, true]) func `the pieces that an earlier version kept in the database become a file`(
-        isSealed: Bool
-    ) throws {
-        let scratch = Scratch(in: "/dev/shm")
-        let (path, whole) = try made(scratch, isSealed)
-        let piece = 1 << 20 + (isSealed ? 33 : 8)
-        let generation = try #require(UInt64(path.split(separator: "-").last ?? ""))
-        do {
-            let connection = try SQLiteConnection(path: scratch.database)
-            try connection.execute("CREATE TABLE snapshot_piece (id INTEGER PRIMARY KEY, record BLOB NOT NULL) STRICT")
-            for number in 0..<3 {
-                try connection.execute(
-                    "INSERT INTO snapshot_piece VALUES (?, ?)",
-                    [
-                        .integer(Int64(bitPattern: generation) << 20 + Int64(number)),
-                        .blob(Array(whole[(number * piece)...].prefix(piece))),
-                    ])
-            }
-        }
-        unlink(path)
-        let storage = try open(scratch, isSealed)
-        #expect(try storage.recover().snapshot == Self.image)
-        #expect(Files.read(path) == whole)
-        #expect(try !storage.hasTable("snapshot_piece"))
     }
 }

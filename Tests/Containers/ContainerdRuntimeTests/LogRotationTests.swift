@@ -13,7 +13,7 @@ import Testing
 
     private func open(bytesMax: Int, filesMax: Int, compresses: Bool = false) -> LogFile {
         LogFile(
-            path: scratch.path + "/c-json.log", formerPath: scratch.path + "/log", format: .json(attributes: [:]),
+            path: scratch.path + "/c-json.log", format: .json(attributes: [:]),
             retention: LogRetention(bytesMax: bytesMax, filesMax: filesMax, compresses: compresses))
     }
 
@@ -48,19 +48,6 @@ import Testing
         let reopened = open(bytesMax: 600_000, filesMax: 3, compresses: true)
         #expect(pieces(reopened, from: &position) == (10..<20_000).map(String.init))
         #expect(try await LogFileTests.read(reopened) { $0.tail = 15_000 } == (5000..<20_000).map(String.init))
-    }
-
-    @Test func `files of the released format come first, until rotation discards them`() async throws {
-        scratch.shell("echo '1700000000000000001 1 F oldest' >log.1; echo '1700000000000000002 2 F old' >log")
-        let log = open(bytesMax: 1000, filesMax: 2)
-        LogFileTests.append(log, "new")
-        #expect(try await LogFileTests.read(log) == ["oldest", "old", "new"])
-        #expect(try await LogFileTests.read(log) { $0.tail = 2 } == ["old", "new"])
-        // The position of a follower on another node, taken before the upgrade.
-        var position = LogPosition(file: 1_700_000_000_000_000_001, offset: 31)
-        #expect(pieces(log, from: &position) == ["old", "new"])
-        burst(log, 0..<20)
-        #expect(scratch.shell("ls") == "c-json.log c-json.log.1")
     }
 
     @Test func `a log that is truncated in place goes on without repeating older files`() async throws {

@@ -19,7 +19,7 @@ import Testing
         mkfifo(path, 0o600)
         // Each file holds two short records.
         destination = LogDestination(
-            path: scratch.path + "/log", formerPath: nil, format: .json(attributes: ["a": Self.padding]),
+            path: scratch.path + "/log", format: .json(attributes: ["a": Self.padding]),
             retention: LogRetention(bytesMax: 1000, filesMax: 10))
         pipe = OutputPipe(
             OutputPipe.Settings(path: path, containerID: "c", isStandardError: false, log: destination),

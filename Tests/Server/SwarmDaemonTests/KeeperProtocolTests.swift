@@ -56,7 +56,9 @@ import Testing
         try sender.send(KeeperMessage(body, Array(repeating: sender.socket, count: body.descriptorCount)))
         let (message, encoder) = (try receiver.receive(), JSONEncoder())
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        #expect(String(decoding: try encoder.encode(message.body), as: UTF8.self) == json)
+        // The migration has moved the files at that path.
+        let expected = json.replacing(#""formerPath":"f","#, with: "")
+        #expect(String(decoding: try encoder.encode(message.body), as: UTF8.self) == expected)
         #expect(message.descriptors.count == body.descriptorCount)
     }
 

@@ -82,11 +82,9 @@ package final class LogArchive: Sendable {
         _ container: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
     ) async throws(SwarmError) -> LogPiece {
         guard state.withLock({ $0.logs[container]?.task == task }) else { throw .noSuchContainer(container) }
-        // Without a current file, nothing is created.
         let file = LogFile(
-            path: "", formerPath: logPath(container), format: .text,
-            retention: LogRetention(bytesMax: .max, filesMax: 1))
-        file.closeFiles()
+            path: logPath(container), format: .text, retention: LogRetention(bytesMax: .max, filesMax: 1),
+            isClosed: true)
         file.finish()
         return file.piece(options, from: position, bytesMax: bytesMax)
     }

@@ -3,15 +3,14 @@ import LogDrivers
 /// What another process must know to continue a log. The names are keys in the keeper's protocol.
 struct LogDestination: Sendable, Codable {
     let path: String
-    let formerPath: String?
     /// Nil for the text format.
     private var jsonAttributes: [String: String]?
     private let bytesMax: Int
     private let filesMax: Int
     private let compresses: Bool
 
-    init(path: String, formerPath: String?, format: LogRecordEncoder.Format, retention: LogRetention) {
-        (self.path, self.formerPath) = (path, formerPath)
+    init(path: String, format: LogRecordEncoder.Format, retention: LogRetention) {
+        self.path = path
         (bytesMax, filesMax, compresses) = (retention.bytesMax, retention.filesMax, retention.compresses)
         setFormat(format)
     }
@@ -22,7 +21,7 @@ struct LogDestination: Sendable, Codable {
 
     func open(allowsCompression: Bool) -> LogFile {
         LogFile(
-            path: path, formerPath: formerPath, format: jsonAttributes.map { .json(attributes: $0) } ?? .text,
+            path: path, format: jsonAttributes.map { .json(attributes: $0) } ?? .text,
             retention: LogRetention(bytesMax: bytesMax, filesMax: filesMax, compresses: compresses && allowsCompression)
         )
     }

@@ -37,10 +37,10 @@ final class LogFile: Sendable {
         var isComplete: Bool { hasEnded && (sources == 0 || isDrainOver) }
     }
 
-    /// `formerPath` is where an earlier release kept this log.
-    init(path: String, formerPath: String? = nil, format: LogRecordEncoder.Format, retention: LogRetention) {
-        let files = LogFileSet(path: path, formerPath: formerPath, retention: retention)
-        let destination = LogDestination(path: path, formerPath: formerPath, format: format, retention: retention)
+    /// With `isClosed`, the log is only read, and no file is created.
+    init(path: String, format: LogRecordEncoder.Format, retention: LogRetention, isClosed: Bool = false) {
+        let files = LogFileSet(path: path, retention: retention, isClosed: isClosed)
+        let destination = LogDestination(path: path, format: format, retention: retention)
         state = Mutex(State(files: files, encoder: LogRecordEncoder(format), destination: destination))
         state.withLock { scheduleCompression(&$0) }
     }

@@ -29,7 +29,7 @@ struct LogFileSet: Sendable {
     /// Oldest first.
     private var rotated: [Rotated] = []
     private var descriptor: Int32 = -1
-    private var isClosed = false
+    private var isClosed: Bool
     /// Written since the last look at the disk.
     private var uncheckedBytes = 0
     private(set) var size = 0
@@ -41,10 +41,10 @@ struct LogFileSet: Sendable {
     /// The birth of the file that another program truncated last.
     private(set) var truncated: Int64?
 
-    /// The files at `formerPath`, written by an earlier release, are read as the oldest part of the log.
-    init(path: String, formerPath: String?, retention: LogRetention) {
+    init(path: String, retention: LogRetention, isClosed: Bool) {
         (self.path, self.retention) = (path, retention)
-        rotated = (formerPath.map(Self.find) ?? []) + Self.find(path)
+        self.isClosed = isClosed
+        rotated = Self.find(path)
         if let current = rotated.last, current.path == path {
             (size, birth) = (current.size, current.birth)
             rotated.removeLast()
@@ -108,7 +108,7 @@ struct LogFileSet: Sendable {
         Glibc.close(descriptor)
         rotated.append(Rotated(generation: generation, base: path, age: 0, size: size, birth: birth))
         while rotated.count >= retention.filesMax { discardOldest() }
-        for index in rotated.indices where rotated[index].base == path {
+        for index in rotated.indices {
             let before = rotated[index].path
             rotated[index].age += 1
             unsafe rename(before, rotated[index].path)
@@ -154,7 +154,7 @@ struct LogFileSet: Sendable {
     /// The newest file that waits for compression.
     private var uncompressed: Rotated? {
         guard retention.compresses, !isClosed else { return nil }
-        return rotated.last { !$0.isCompressed && $0.base == path && $0.size > 0 }
+        return rotated.last { !$0.isCompressed && $0.size > 0 }
     }
 
     var needsCompression: Bool { uncompressed != nil }

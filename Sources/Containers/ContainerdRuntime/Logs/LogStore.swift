@@ -38,23 +38,37 @@ struct LogStore {
         } catch { throw RequestCheck.loggingFailure(error) }
     }
 
+    /// The output of a terminal is kept even with the driver `none`.
+    private static func driver(of record: ContainerRecord) -> LogDriver {
+        LogDriver(name: record.logDriver ?? "") ?? .local
+    }
+
+    /// Returns the path of the log's current file, after creating its folder in the container's `directory`.
+    static func preparePath(of record: ContainerRecord, in directory: String) -> String {
+        guard driver(of: record) != .jsonFile else {
+            return directory + "/" + LogDriver.jsonFileName(containerID: record.id)
+        }
+        unsafe mkdir(directory + "/local-logs", 0o700)
+        return directory + "/local-logs/container.log"
+    }
+
     /// Opens the log for the container's next run, or after a restart of swarmd.
     ///
-    /// An earlier release accepted values that it did not use. Defaults replace them, so the container is adopted.
+    /// Defaults replace stored options that are not valid, so that the container is adopted.
     mutating func open(_ record: ContainerRecord) {
         guard record.isLogged else {
             if record.standalone != nil { files[record.id] = .nowhere }
             return
         }
-        // The output of a terminal is kept even with the driver `none`.
-        let driver = LogDriver(name: record.logDriver ?? "") ?? .local
+        let driver = Self.driver(of: record)
         let (options, origin) = (record.logOptions ?? [:], Self.origin(of: record))
         let format: LogRecordEncoder.Format =
             driver == .jsonFile ? .json(attributes: (try? origin.details(options)) ?? [:]) : .text
         let directory = dataDirectory + "/containers/" + record.id
-        let name = driver == .jsonFile ? LogDriver.jsonFileName(containerID: record.id) : "local-logs/container.log"
-        let path = directory + "/" + name
-        if driver == .jsonFile { writeDescription(of: origin, logPath: path, to: directory + "/config.v2.json") }
+        if driver == .jsonFile {
+            let path = Self.preparePath(of: record, in: directory)
+            writeDescription(of: origin, logPath: path, to: directory + "/config.v2.json")
+        }
         if let inherited = pump.claimLog(of: record.id) { files[record.id] = inherited }
         if driver.hasCollector {
             do throws(SwarmError) {
@@ -68,9 +82,9 @@ struct LogStore {
             }
         }
         if let file = files[record.id] { return file.beginRun(format: format) }
-        if driver != .jsonFile { unsafe mkdir(directory + "/local-logs", 0o700) }
         let retention = (try? LogRetention(driver: driver, options: options)) ?? .standard(for: driver)
-        files[record.id] = LogFile(path: path, formerPath: directory + "/log", format: format, retention: retention)
+        let path = Self.preparePath(of: record, in: directory)
+        files[record.id] = LogFile(path: path, format: format, retention: retention)
     }
 
     /// Ends the log of a container that is being removed. Lines that its collector still lacks are kept.

@@ -14,7 +14,7 @@ struct ContainerRecordFiles: Sendable {
     private func privateFile(of id: String) -> String { privateDirectory(of: id) + "/record.json" }
     /// A copy of the file on disk, so that damage to that one does not cost a running container.
     private func backupFile(of id: String) -> String { privateDirectory(of: id) + "/backup.json" }
-    private func file(of id: String) -> String { configuration.dataDirectory + "/containers/\(id)/record.json" }
+    func file(of id: String) -> String { configuration.dataDirectory + "/containers/\(id)/record.json" }
 
     func create(_ record: ContainerRecord) throws(SwarmError) {
         try stage(record)
@@ -89,8 +89,9 @@ struct ContainerRecordFiles: Sendable {
                 metadata: ["container.id": "\(id)", "volume": "\(name)"])
             record.anonymousVolumes.removeAll { $0 == name }
         }
-        if !record.environment.isEmpty && !FileManager.default.fileExists(atPath: privateFile(of: id)) {
-            divide(record)
+        // A reboot has emptied the tmpfs. A standalone container starts without these files too.
+        if record.standalone != nil, !FileManager.default.fileExists(atPath: privateFile(of: id)) {
+            try? create(record)
         }
         return record
     }
@@ -101,15 +102,5 @@ struct ContainerRecordFiles: Sendable {
         // If this fails, the next daemon uses the backup again.
         try? save(record)
         return record
-    }
-
-    /// An older swarmd wrote everything into one file.
-    private func divide(_ record: ContainerRecord) {
-        do throws(SwarmError) {
-            try create(record)
-        } catch {
-            logger.warning(
-                "failed to convert a container's record; keeping the old format", metadata: ["error": "\(error)"])
-        }
     }
 }

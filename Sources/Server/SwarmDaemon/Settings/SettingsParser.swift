@@ -4,6 +4,12 @@ import SwarmCore
 
 /// Applies the settings file, the environment and the command line to a configuration. Later calls take precedence.
 struct SettingsParser {
+    /// A value that takes the place of the one on a line of the file.
+    struct Override {
+        let value: String
+        let warning: String
+    }
+
     private(set) var configuration: DaemonConfiguration
     /// The variables that the current source has set.
     private var seen: Set<String> = []
@@ -12,13 +18,12 @@ struct SettingsParser {
 
     init(_ configuration: DaemonConfiguration) { self.configuration = configuration }
 
-    /// A file that an older release started with must not stop this one, or take the node away from its data.
-    /// `isInUse` tells whether a path is a file, or a directory with content.
-    mutating func read(_ file: SettingsFile, isInUse: (String) -> Bool) throws(SwarmError) {
+    /// `overrides` are by line. A file that is not valid UTF-8 never stops the daemon: its faulty lines are skipped.
+    mutating func read(_ file: SettingsFile, overrides: [Int: Override]) throws(SwarmError) {
         seen = []
         for entry in file.entries {
             let before: SettingsParser = self
-            do { try read(entry, of: file, isInUse: isInUse) } catch {
+            do { try read(entry, of: file, override: overrides[entry.line]) } catch {
                 guard file.wasIgnored else { throw error }
                 self = before
                 configuration.warnings.append("\(file.text.place(entry.line)) is skipped: \(error)")
@@ -27,7 +32,7 @@ struct SettingsParser {
     }
 
     private mutating func read(
-        _ entry: SettingsFile.Entry, of file: SettingsFile, isInUse: (String) -> Bool
+        _ entry: SettingsFile.Entry, of file: SettingsFile, override: Override?
     ) throws(SwarmError) {
         let place: String = file.text.place(entry.line)
         func warn(_ text: String) { configuration.warnings.append("\(place): \(entry.name): \(text)") }
@@ -37,14 +42,8 @@ struct SettingsParser {
             throw SwarmError(.invalidArgument, "\(place): \(shown): expected SWARMD_KEY=value")
         }
         entry.warnings.forEach(warn)
-        var value: String = entry.value
-        if let earlier = Self.earlierPath(of: entry, in: file, isInUse: isInUse) {
-            let remedy: String = file.wasIgnored ? "save the file as UTF-8" : "move it there"
-            warn(
-                "\(earlier.debugDescription) stays in use, because older releases read the line so and it has "
-                    + "content; to use \(value.debugDescription), \(remedy)")
-            value = earlier
-        }
+        if let override { warn(override.warning) }
+        var value: String = override?.value ?? entry.value
         let before: SettingsParser = self
         do { try set(entry.name, to: value, in: place) } catch {
             self = before
@@ -53,18 +52,6 @@ struct SettingsParser {
             value = written
         }
         if entry.comment != nil { commented.append((entry, value)) }
-    }
-
-    /// The path that older releases used for this line, if it is another one and is still in use.
-    private static func earlierPath(
-        of entry: SettingsFile.Entry, in file: SettingsFile, isInUse: (String) -> Bool
-    ) -> String? {
-        guard let setting = DaemonSettings.all.first(where: { $0.variable == entry.name }),
-            [.value("DIR"), .value("FILE")].contains(setting.form)
-        else { return nil }
-        let standard: String? = setting.form == .value("DIR") && !isInUse(entry.value) ? setting.defaultText : nil
-        guard let earlier = file.wasIgnored ? standard : entry.written, earlier != entry.value else { return nil }
-        return isInUse(earlier) ? earlier : nil
     }
 
     mutating func read(environment: [String: String]) throws(SwarmError) {

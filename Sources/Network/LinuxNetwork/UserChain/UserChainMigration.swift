@@ -1,0 +1,17 @@
+import ClusterSecurity
+import Glibc
+package import SwarmCore
+
+/// The step of the node's migration that writes the file of ``UserChainHold``.
+package enum UserChainMigration {
+    /// Holds every table if a daemon has used the directory without writing the file, and none if it is new.
+    ///
+    /// It must come before anything else is written to the directory.
+    package static func recordHeldTables(in dataDirectory: String) throws(SwarmError) {
+        func exists(_ name: String) -> Bool { unsafe access(dataDirectory + "/" + name, F_OK) == 0 }
+        let name = "docker-user-held"
+        guard exists("."), !exists(name) else { return }
+        let held = ["format-version", "swarm", "containers"].contains(where: exists) ? FilterTable.allCases : []
+        try ProtectedFile.replace(dataDirectory + "/" + name, with: held.flatMap { ($0.rawValue + "\n").utf8 })
+    }
+}
