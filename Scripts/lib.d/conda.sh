@@ -1,13 +1,20 @@
 # Programs that Debian lacks, for lint and the tests. Call it only if `micromamba` is installed.
+tested_versions=$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../Sources/Documentation/reference/versions.md")
 
-# conda_program NAME [PACKAGE]: prints the path of a program from conda-forge, which is installed on first use.
+# conda_program NAME [PACKAGE]: prints the path of a program from conda-forge. It is installed on first use, after an
+# installation that did not finish, and when its tested version changes.
 conda_program() {
-  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-$1
+  local prefix=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/conda-$1 package=${2:-$1} wanted
   [ "${TEST_TIER:-}" != first ] || { echo "FAILED: the first tier may not use $1 from conda-forge" >&2; return 1; }
   mkdir -p "${prefix%/*}"
-  [ -x "$prefix/bin/$1" ] || flock "${prefix%/*}/conda.lock" \
-    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "${2:-$1}" >&2 ||
-    { echo "FAILED: micromamba could not install $1" >&2; return 1; }
+  wanted="$package $(grep -m1 -soP "\`$package\`.* \K[\d.]+(?=, conda-forge)" "$tested_versions" || true)"
+  grep -qsxF "$wanted" "$prefix/installed" || (
+    flock 9 || exit
+    ! grep -qsxF "$wanted" "$prefix/installed" || exit 0
+    rm -rf "$prefix"
+    micromamba create --yes --quiet --prefix "$prefix" --channel conda-forge "$package" &&
+      [ -x "$prefix/bin/$1" ] && echo "$wanted" >"$prefix/installed"
+  ) 9>"${prefix%/*}/conda.lock" >&2 || { echo "FAILED: micromamba could not install $1" >&2; return 1; }
   echo "$prefix/bin/$1"
 }
 
