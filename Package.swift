@@ -233,7 +233,7 @@ let unguarded = SwiftSetting.unsafeFlags(["-enforce-exclusivity=unchecked"], .wh
 /// under which Foundation is used imports all of it, since only that tells the linker which parts there are.
 let selfContained = SwiftSetting.unsafeFlags(["-static-stdlib"], .when(configuration: .release))
 let strict: [SwiftSetting] = [.strictMemorySafety(), unguarded]
-/// The higher tiers simulate hundreds of clusters, so what the simulator runs is optimized in their build too.
+/// The long tests simulate hundreds of clusters, so what the simulator runs is optimized in their debug build too.
 let quick = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
 /// Generated code: Swift 6 mode, but its generator's habits are not ours to police.
 let generated: [SwiftSetting] = [.swiftLanguageMode(.v6)]
@@ -259,7 +259,8 @@ let only = Context.environment["SWARM_ONLY"].map { Set($0.split(separator: ",").
 func selection() -> [Module] {
     let candidates = coreOnly ? modules.filter { $0.isPure || $0.name == "CAllocationCount" } : modules
     guard let only else { return candidates }
-    let wanted = withImports(only.union(["SwarmCore"] + only.flatMap { testImports[$0] ?? [] }))
+    let underTest: [String] = tests.filter { only.contains($0.name) }.flatMap(\.targets)
+    let wanted = withImports(only.union(["SwarmCore"] + underTest + only.flatMap { testImports[$0] ?? [] }))
     return candidates.filter { wanted.contains($0.name) }
 }
 

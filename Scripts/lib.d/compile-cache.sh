@@ -1,8 +1,17 @@
 # The compile cache that all checkouts of one user share. Source it after common.sh, from the repository's root.
 # SwiftPM compiles a file again when its path or time changes. So debug builds run in one copy of the checkout, at a
 # fixed path, where only files with new contents are rewritten.
-cached_tree=$(realpath -m "${cache:?}/build/swarm")
-cached_products=$cached_tree/.build/debug
+
+# select_build NAME: the functions below then work on the build in that directory of the cache.
+select_build() {
+  build_dir=${cache:?}/$1
+  cached_tree=$(realpath -m "$build_dir/swarm")
+  cached_products=$cached_tree/.build/debug
+}
+select_build build
+# The long simulations have a build of their own, so that they never change the ordinary one.
+# shellcheck disable=SC2034
+optimized_build=build-optimized
 # Huge pages and larger free lists, for programs that allocate much, such as the compiler.
 fast_malloc=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=16777216
 
@@ -12,25 +21,27 @@ swift_build() {
   SWIFT_DETERMINISTIC_HASHING=1 GLIBC_TUNABLES=$fast_malloc swift build "$@"
 }
 
-# Locks the cache until this script ends, on descriptor 9, and makes its copy equal to this checkout.
+# open_compile_cache [SOURCE]: locks the build until this script ends, on descriptor 9, and makes its copy equal to
+# SOURCE, or else to this checkout.
+# shellcheck disable=SC2120
 open_compile_cache() {
   local key
   command -v rsync >/dev/null || die "rsync is not installed. Run Scripts/install-dependencies."
   [[ $cached_tree/ != "$(pwd -P)"/* ]] ||
     die "the compile cache $cached_tree would be copied into itself. Set XDG_CACHE_HOME outside the checkout."
-  mkdir -p "$cache/build" || die "cannot create the compile cache in $cache. Set XDG_CACHE_HOME to another directory."
-  exec 9>"$cache/build.lock"
+  mkdir -p "$build_dir" || die "cannot create the compile cache in $cache. Set XDG_CACHE_HOME to another directory."
+  exec 9>"$build_dir.lock"
   if ! flock --nonblock 9; then
-    echo "waiting for another build or test run to release $cache/build.lock" >&2
+    echo "waiting for another build or test run to release $build_dir.lock" >&2
     flock --wait 3600 9 || die "the compile cache was busy for an hour. End that run, or set XDG_CACHE_HOME."
   fi
-  key=$(swift --version 2>&1 && realpath "$cache/build") || die "cannot run swift. Put the Swift toolchain on PATH."
-  if [ "$key" != "$(cat "$cache/build/key" 2>/dev/null)" ]; then
+  key=$(swift --version 2>&1 && realpath "$build_dir") || die "cannot run swift. Put the Swift toolchain on PATH."
+  if [ "$key" != "$(cat "$build_dir/key" 2>/dev/null)" ]; then
     rm -rf "$cached_tree"
-    echo "$key" >"$cache/build/key"
+    echo "$key" >"$build_dir/key"
   fi
   rsync --recursive --links --perms --checksum --delete --force \
-    --exclude /.git --exclude '/.build*' --exclude /Package.resolved ./ "$cached_tree"
+    --exclude /.git --exclude '/.build*' --exclude /Package.resolved "${1:-.}/" "$cached_tree"
 }
 
 is_planned() { grep -qs "^  \"C\.$1-" "$cached_tree/.build/debug.yaml"; }
@@ -80,8 +91,8 @@ compile_in_cache() {
   # Each further pass compiles what the one before has made outdated.
   for _ in {1..20}; do
     status=0
-    # CORE_ONLY would delete the other packages from the cache. The filter drops what SwiftPM says of every module.
-    CORE_ONLY='' SWARM_TEST_INDEX=$cached_tree/.build/$(uname -m)-unknown-linux-gnu/debug/index/store \
+    # The filter drops what SwiftPM says of every module.
+    SWARM_TEST_INDEX=$cached_tree/.build/$(uname -m)-unknown-linux-gnu/debug/index/store \
       swift_build --package-path "$cached_tree" "${flags[@]}" "${more[@]}" "$@" 2>&1 9>&- |
       sed -uE "/^remark: Incremental compilation|^warning: ignoring '-enable-batch-mode'|\] (Wrapping AST|Write) /d" ||
       status=$?
@@ -98,25 +109,26 @@ compile_in_cache() {
     done
     return 0
   done
-  die "the compile cache is still outdated after 20 builds. Check the system's clock, and delete $cache/build."
+  die "the compile cache is still outdated after 20 builds. Check the system's clock, and delete $build_dir."
 }
 
-# compile ARGS...: `compile_in_cache` through the compiler's wrapper. Quickstart and the first tier share a build in which
-# our modules are not optimized. A cache that a higher tier has used stays optimized, as a change would compile them again.
+# compile ARGS...: `compile_in_cache` through the compiler's wrapper.
 compile() {
-  local libraries wrapper=Scripts/lib.d/swift-frontend copy unoptimized=1
-  [ ! -e "$cached_tree/.build-optimized" ] || unoptimized=
+  local libraries wrapper=Scripts/lib.d/swift-frontend copy
   libraries=$(swiftc -print-target-info | sed -nE 's/ *"runtimeResourcePath": "(.*)".*/\1/p')
   # The checksum in its path makes SwiftPM notice a change.
   copy=$cached_tree/.build-tools/$(cksum <$wrapper | tr ' ' -)/swift-frontend
   install -D --compare $wrapper "$copy"
-  SWARM_UNOPTIMIZED=$unoptimized SWARM_FRONTEND=${libraries%/lib/swift}/bin/swift-frontend \
+  SWARM_FRONTEND=${libraries%/lib/swift}/bin/swift-frontend \
     compile_in_cache -Xswiftc -driver-use-frontend-path -Xswiftc "$copy" -Xswiftc -resource-dir -Xswiftc "$libraries" "$@"
 }
-optimize_from_now_on() { mkdir -p "$cached_tree/.build-optimized"; }
 
-build_programs() { SWARM_ONLY=swarmd,swarmctl compile; }
-build_tests() { compile --build-tests; }
+# Quickstart and every tier share the ordinary build, in which our modules are not optimized. CORE_ONLY would delete the
+# other packages from it.
+build_programs() { CORE_ONLY='' SWARM_UNOPTIMIZED=1 SWARM_ONLY=swarmd,swarmctl compile; }
+build_tests() { CORE_ONLY='' SWARM_UNOPTIMIZED=1 compile --build-tests; }
+# build_optimized_tests TARGET,...: builds these tests of pure modules, and optimizes what the simulator runs.
+build_optimized_tests() { CORE_ONLY=1 SWARM_UNOPTIMIZED='' SWARM_ONLY=$1 compile --build-tests; }
 
 # Fails if the compiler has warned about one of our modules, in this build or in the one that the cache has it from.
 # A flag that turns warnings into errors would compile everything again whenever it changes.

@@ -8,7 +8,7 @@ link_for_scenarios() {
   local program libraries
   mkdir -p "$1"
   for program in swarmd swarmctl; do
-    [ "$cached_products/$program" -nt "$1/$program" ] || continue
+    [[ $cached_products/$program -nt $1/$program || $cached_tree/Scripts/test.d/link.sh -nt $1/$program ]] || continue
     mapfile -t libraries < <(grep -F "main=${program}_main" "$cached_tree/.build/debug.yaml" | grep -oP '"\K-[lL][^"]+')
     swiftc -emit-executable -o "$1/$program" "@$cached_products/$program.product/Objects.LinkFileList" \
       -Xlinker "--defsym=main=${program}_main" -static-stdlib -use-ld=lld -Xclang-linker -no-pie "${libraries[@]}" \

@@ -2,6 +2,7 @@
 
 Each line has a kind, a name and a value, with tabs between them:
   test, group       CPU seconds
+  scenario, part    elapsed seconds. A part's name is "SCENARIO PART".
   skipped, not-run  the reason
 """
 
@@ -9,7 +10,7 @@ import os
 from pathlib import Path
 from typing import Literal
 
-Kind = Literal["test", "group", "skipped", "not-run"]
+Kind = Literal["test", "group", "scenario", "part", "skipped", "not-run"]
 
 
 def add(kind: Kind, name: str, value: str) -> None:

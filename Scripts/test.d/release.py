@@ -14,18 +14,23 @@ from pathlib import Path
 
 import tiers
 
-# The longest part, vm-test, first makes a release build.
+# The longest parts first make a release build.
 PART_LIMIT: str = "4h"
 TIMED_OUT: int = 124
 
 
+def command_for(row: tiers.Row) -> list[str]:
+    test = ["Scripts/test", "--no-skips"]
+    if row.kind == "unit test":
+        return [*test, "--only", "release", "--filter", row.pattern]
+    command = shlex.split(row.name) if row.kind == "script" else [*test, "--scenario", row.name]
+    with_release_build = ["sh", "-c", 'Scripts/build --release && SWARM_BIN=$PWD/.build/release exec "$@"', "-"]
+    return [*with_release_build, *command] if row.mark == "optimized" else command
+
+
 def commands() -> dict[str, list[str]]:
     parts = {"--all": ["Scripts/test", "--all", "--no-skips", "--no-warnings"]}
-    for row in tiers.read():
-        if row.tier == "release":
-            scenario = ["Scripts/test", "--no-skips", "--scenario", row.name]
-            parts[row.name] = shlex.split(row.name) if row.kind == "script" else scenario
-    return parts
+    return parts | {row.name: command_for(row) for row in tiers.read() if row.tier == "release"}
 
 
 def checksum_of_sources() -> str:

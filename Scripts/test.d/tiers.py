@@ -1,13 +1,13 @@
 """Reads Tests/tiers.txt for Scripts/test.
 
-tiers.py scenarios TIER       the scenarios of that tier and of the lower ones
+tiers.py scenarios LOWEST [HIGHEST]   the scenarios of these tiers
+tiers.py tests ordinary|optimized LOWEST HIGHEST PATTERN <TESTS   the tests of these tiers that match, for that build
 tiers.py skips TIER           a pattern for each row of unit tests in a higher tier
 tiers.py tier ROW...          the highest tier of these scenarios
 tiers.py higher TIER <TESTS   counts what the higher tiers hold, given the runner's list of tests
 tiers.py matches TIER PATTERN <TESTS   says how many tests that match are in a higher tier
 """
 
-import contextlib
 import re
 import sys
 from collections import Counter
@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 TIERS: list[str] = ["first", "all", "release"]
+MARKS: list[str] = ["optimized", "again"]
 TABLE: Path = Path(__file__).parents[2] / "Tests/tiers.txt"
 
 
@@ -22,6 +23,7 @@ TABLE: Path = Path(__file__).parents[2] / "Tests/tiers.txt"
 class Row:
     name: str
     tier: str
+    mark: str
 
     @property
     def kind(self) -> str:
@@ -38,26 +40,57 @@ class Row:
     def is_above(self, tier: str) -> bool:
         return TIERS.index(self.tier) > TIERS.index(tier)
 
+    def is_within(self, lowest: str, highest: str) -> bool:
+        return TIERS.index(lowest) <= TIERS.index(self.tier) <= TIERS.index(highest)
+
+
+class UnitTests:
+    """The rows of unit tests, by the IDs of their tests."""
+
+    def __init__(self, rows: list[Row]) -> None:
+        units = sorted((row for row in rows if row.kind == "unit test"), key=lambda row: -len(row.name))
+        self.rows: list[tuple[re.Pattern[str], Row]] = [(re.compile(row.pattern), row) for row in units]
+
+    def home(self, test: str) -> Row:
+        """The narrowest row that has the test. A new target counts as the first tier's until it has a row."""
+        rows = (row for pattern, row in self.rows if row.mark != "again" and pattern.match(test))
+        return next(rows, Row(test, TIERS[0], ""))
+
+    def is_selected(self, test: str, lowest: str, highest: str) -> bool:
+        home = self.home(test)
+        repeats = (row for pattern, row in self.rows if row.mark == "again" and pattern.match(test))
+        return not home.is_above(highest) and any(row.is_within(lowest, highest) for row in (home, *repeats))
+
 
 def read() -> list[Row]:
     rows: list[Row] = []
-    tier = ""
+    tier = mark = ""
     for number, line in enumerate(map(str.strip, TABLE.read_text(encoding="utf-8").splitlines()), 1):
         if line.startswith("["):
-            tier = line.strip("[]")
+            tier, _, mark = line.strip("[]").partition(", ")
+            if mark and mark not in MARKS:
+                sys.exit(f"test: Tests/tiers.txt:{number} has the mark '{mark}'. Use {' or '.join(MARKS)}.")
         elif line and not line.startswith("#"):
             if tier not in TIERS:
                 sys.exit(f"test: Tests/tiers.txt:{number} is in no tier. Put it under [first], [all] or [release].")
-            rows.append(Row(line, tier))
+            rows.append(Row(line, tier, mark))
     return rows
 
 
+def matching_tests(pattern: str) -> list[str]:
+    """Of the runner's list on standard input. Swift accepts patterns that Python does not, and those match none."""
+    tests = sys.stdin.read().splitlines()
+    try:
+        return list(filter(re.compile(pattern).search, tests))
+    except re.error:
+        return []
+
+
 def print_higher(rows: list[Row], tier: str, tests: list[str]) -> None:
+    homes = Counter(home.tier for home in map(UnitTests(rows).home, tests))
     for higher in TIERS[TIERS.index(tier) + 1 :]:
-        held = [row for row in rows if row.tier == higher]
-        counts = Counter(row.kind for row in held)
-        patterns = [re.compile(row.pattern) for row in held if row.kind == "unit test"]
-        counts["unit test"] = sum(any(pattern.search(test) for pattern in patterns) for test in tests)
+        counts = Counter(row.kind for row in rows if row.tier == higher)
+        counts["unit test"] = homes[higher]
         parts = [f"{count} {kind}{'s' * (count != 1)}" for kind, count in sorted(counts.items()) if count]
         print(f"Left to Scripts/test --{higher}: {', '.join(parts) or 'nothing'}")
 
@@ -65,12 +98,18 @@ def print_higher(rows: list[Row], tier: str, tests: list[str]) -> None:
 def main() -> None:
     rows = read()
     scenarios = {row.name: row for row in rows if row.kind == "scenario"}
+    units = UnitTests(rows)
     match sys.argv[1:]:
-        case ["scenarios", tier]:
-            print(*(name for name, row in scenarios.items() if not row.is_above(tier)))
+        case ["scenarios", *tiers] if len(tiers) in (1, 2):
+            print(*(name for name, row in scenarios.items() if row.is_within(tiers[0], tiers[-1])))
+        case ["tests", "ordinary" | "optimized" as build, lowest, highest, pattern]:
+            for test in matching_tests(pattern):
+                is_optimized = units.home(test).mark == "optimized"
+                if is_optimized == (build == "optimized") and units.is_selected(test, lowest, highest):
+                    print(test)
         case ["skips", tier]:
             for row in rows:
-                if row.kind == "unit test" and row.is_above(tier):
+                if row.kind == "unit test" and row.is_above(tier) and row.mark != "again":
                     print(row.pattern)
         case ["tier", *names]:
             for name in set(names) - set(scenarios):
@@ -79,12 +118,10 @@ def main() -> None:
         case ["higher", tier]:
             print_higher(rows, tier, sys.stdin.read().splitlines())
         case ["matches", tier, pattern]:
-            higher = [row.pattern for row in rows if row.kind == "unit test" and row.is_above(tier)]
-            # Swift accepts patterns that Python does not.
-            with contextlib.suppress(re.error):
-                matches = [test for test in sys.stdin.read().splitlines() if re.search(pattern, test)]
-                if count := sum(any(re.search(row, test) for row in higher) for test in matches):
-                    print(f"Not run: {count} of the tests that match need --all.")
+            counts = Counter(home.tier for home in map(units.home, matching_tests(pattern)) if home.is_above(tier))
+            for higher, count in sorted(counts.items()):
+                option = "--all" if higher == "all" else f"--only {higher}"
+                print(f"Not run: {count} of the tests that match need {option}.")
         case _:
             sys.exit(__doc__)
 

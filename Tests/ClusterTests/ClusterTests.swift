@@ -52,7 +52,9 @@ import Testing
     /// Adds to the summary of `Scripts/test`, in the format of `Scripts/test.d/records.py`.
     private static func record(_ result: Scenario.Result, of name: String) {
         guard let path = ProcessInfo.processInfo.environment["TEST_RECORDS"] else { return }
-        let lines = "test\t\(name)\t\(result.cpuSeconds)\n" + result.skips.map { "skipped\t\(name): \($0)\n" }.joined()
+        var lines = "test\t\(name)\t\(result.cpuSeconds)\nscenario\t\(name)\t\(result.elapsedSeconds)\n"
+        for part in result.parts { lines += "part\t\(name) \(part.name)\t\(part.seconds)\n" }
+        for skip in result.skips { lines += "skipped\t\(name): \(skip)\n" }
         guard let file = fopen(path, "ae"), fputs(lines, file) >= 0, fclose(file) == 0 else {
             // No test owns this thread, so nothing else could fail the run.
             fatalError("cannot write \(path), so skips would go unreported")

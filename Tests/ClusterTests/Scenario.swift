@@ -10,8 +10,20 @@ struct Scenario: Sendable {
         var output: String
         /// Of all its processes that ended before it did.
         var cpuSeconds: Double = 0
+        var elapsedSeconds: Int64 = 0
         /// What it left out, a tab, and why.
         var skips: [String] = []
+
+        /// How long each part took, from the lines that `run_in_sequence` prints before each and after the last.
+        var parts: [(name: Substring, seconds: Int)] {
+            let marks: [(name: Substring, time: Int)] = output.split(separator: "\n").compactMap { line in
+                guard let mark = line.wholeMatch(of: /== (\S+) \(at (\d+) s\)/), let time = Int(mark.2) else {
+                    return nil
+                }
+                return (mark.1, time)
+            }
+            return zip(marks, marks.dropFirst()).map { ($0.name, $1.time - $0.time) }
+        }
 
         /// The failed checks and the script's last lines, then more of the output. Long reports get cut off.
         var excerpt: String {
@@ -59,7 +71,7 @@ struct Scenario: Sendable {
         let elapsed: Int64 = started.duration(to: .now).components.seconds
         return Result(
             passed: status == 0, summary: "\(ending) after \(elapsed) s (\(Int(cpu)) s of CPU time)",
-            output: Self.text(of: log), cpuSeconds: cpu, skips: skips)
+            output: Self.text(of: log), cpuSeconds: cpu, elapsedSeconds: elapsed, skips: skips)
     }
 
     private static func seconds(_ time: timeval) -> Double { Double(time.tv_sec) + Double(time.tv_usec) / 1e6 }

@@ -105,6 +105,7 @@ import Testing
             """)
         let steps = result.output.split(separator: "\n").filter { $0.hasPrefix("+") }
         #expect(steps == ["+start", "+start", "+b", "+start", "+d"])
+        #expect(result.parts.map(\.name) == ["a", "b", "c", "d"])
         #expect(!result.passed && result.excerpt.contains("FAILED: the parts a c\n"))
     }
 

@@ -11,7 +11,37 @@ import Testing
 
     @Test func `each row is there once, under a tier`() {
         #expect(Dictionary(grouping: names) { $0 }.filter { $0.value.count > 1 }.keys.sorted() == [])
-        #expect(Set(TierTable.rows.map(\.tier)) == ["first", "all", "release"])
+        #expect(Set(TierTable.rows.map(\.tier)) == Set(TierTable.tiers))
+    }
+
+    @Test func `each mark is on a row that can have it`() {
+        for row in TierTable.rows where row.mark != nil {
+            let isUnit = units.contains(row.name)
+            let fits =
+                switch row.mark {
+                case "again": isUnit && row.tier != "first"
+                case "optimized" where isUnit: row.tier != "first" && testsPureModules(row.name)
+                case "optimized": row.tier == "release"
+                default: false
+                }
+            #expect(fits, "\(row.name) cannot be under that heading")
+        }
+    }
+
+    private func testsPureModules(_ row: String) -> Bool {
+        let subject = String(row.prefix { $0 != "." }.dropLast("Tests".count))
+        return subject == "Deployment" || TidyTests.tiers[subject] == "pure"
+    }
+
+    /// A run leaves out a higher tier's suite with all its tests.
+    @Test func `no test is in a lower tier than its suite`() {
+        let units = units
+        let rows = TierTable.rows.filter { units.contains($0.name) }
+        for row in rows {
+            let suite = rows.first { row.name.hasPrefix($0.name + "/") && $0.mark != "again" }
+            let allowed = TierTable.tiers.drop { $0 != suite?.tier ?? "first" }
+            #expect(allowed.contains(row.tier), "move \(row.name) to the tier of its suite")
+        }
     }
 
     @Test func `every scenario, part and section has a row`() throws {
@@ -34,7 +64,7 @@ import Testing
         #expect(Set(scenarios).subtracting(found).sorted() == [], "remove these from Tests/tiers.txt")
     }
 
-    /// A target is in the first tier, and a suite or test of it may be in the second.
+    /// A target is in the first tier, and a suite or test of it may be in a higher one.
     @Test func `every target has a row, and every row of unit tests names some`() {
         let files = Dictionary(grouping: TidyTests.files(under: "Tests")) { file in
             String(file.path.split(separator: "/").dropFirst().first { $0.hasSuffix("Tests") } ?? "")
@@ -43,7 +73,7 @@ import Testing
         for row in units {
             let steps = row.split(separator: "/", maxSplits: 1)
             let (path, test) = (steps[0].split(separator: "."), steps.dropFirst().first)
-            #expect(TierTable.tier(of: row) == (path.count == 1 ? "first" : "all"), "\(row) cannot be in that tier")
+            #expect((TierTable.tier(of: row) == "first") == (path.count == 1), "\(row) cannot be in that tier")
             let marks = path.dropFirst().map { ["struct \($0) ", "class \($0) ", "extension \($0) "] }
             let exists = files[String(path[0]), default: []].contains { file in
                 (marks + (test.map { [["func `\($0)`"]] } ?? [])).allSatisfy { forms in

@@ -10,7 +10,7 @@ cat >Package.swift <<'END'
 import PackageDescription
 let package = Package(name: "swarm", targets: [
     .target(name: "Unused"),
-    .target(name: "Inner"),
+    .target(name: "Inner", swiftSettings: Context.environment["SWARM_UNOPTIMIZED"] == "1" ? [] : [.define("QUICK")]),
     .target(name: "Outer", dependencies: ["Inner"]),
     .executableTarget(name: "swarmd", dependencies: ["Outer"]),
 ])
@@ -31,6 +31,15 @@ cd ../second || exit
 echo 'import Unused' >Sources/swarmd/Extra.swift
 build || fail "a build in another checkout: $output"
 is "the modules compiled again" swarmd "$(sed -nE 's/.* Compiling (\w+) .*/\1/p' <<<"$output" | sort -u | xargs)"
+
+echo "== the optimized build leaves the ordinary one as it is"
+install -D -t Scripts/test.d "$root/Scripts/test.d/build-optimized"
+printf '%s\n' '#if QUICK' '#warning("optimized")' '#endif' >Sources/Inner/Quick.swift
+build || fail "a build before the optimized one: $output"
+output=$(Scripts/test.d/build-optimized Inner 2>&1) || fail "the optimized build: $output"
+[[ $output == *"warning: optimized"* ]] || fail "the optimized build has the ordinary settings: $output"
+build || fail "a build after the optimized one: $output"
+is "the modules compiled again" "" "$(sed -nE 's/.* Compiling (\w+) .*/\1/p' <<<"$output" | sort -u | xargs)"
 
 echo "== a change in an indirect import, which keeps the file's size and time"
 touch -r Sources/Inner/Content.swift ../time
