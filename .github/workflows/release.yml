@@ -17,13 +17,22 @@ jobs:
       image: swift:6.3-bookworm
       # The tests make namespaces and cgroups. Their containers' files cannot be on this container's overlay.
       options: --privileged --cgroupns host --init --volume /tmp --volume /var/tmp
+      # The container runs on the runner's kernel, and its modprobe needs that kernel's modules.
+      volumes:
+        - /lib/modules:/lib/modules:ro
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-          # Lint compares the files with those of the first release.
+          # Lint compares the files with those of earlier releases.
           fetch-depth: 0
+      # The kernel loads any other module on first use, with the runner's own modprobe.
+      - name: Load the kernel modules that a node needs
+        run: |
+          # This installs kmod, whose modprobe reads the runner's compressed modules.
+          Scripts/install-dependencies --run-only
+          modprobe --all bridge br_netfilter veth vxlan nf_tables nf_conntrack nf_conntrack_netlink nf_nat overlay
       - name: Run the first tier of tests
         run: |
           git config --global --add safe.directory "$PWD"
