@@ -30,6 +30,7 @@ describe_fixture() {
     describe_extensions 1
     if has_volumes; then describe_volumes 1; describe_credentials 1; fi
     if has_applications; then describe_applications 1; fi
+    if has_safeguards; then describe_safeguards 1; fi
     api 1 /tasks | jq '{tasks: map({ID, CreatedAt, ServiceID, Slot, Spec}) | INDEX(.ID)}'
     api 1 /networks | jq '{localNetworks: map(select(.Name == "local") | del(.Containers))}'
     api 1 '/containers/json?all=1' | jq '{containers: map(select(.Labels["com.docker.swarm.task.id"] | not)

@@ -24,6 +24,9 @@ fi
 stored_fields=()
 ! has_volumes || stored_fields+=(AccountKey RetiredValues)
 ! has_applications || stored_fields+=(RestoreID ImposedRules PartnerID AssignedRole IngressLast usesStaging batch confirmed)
+! has_safeguards || stored_fields+=(RestoredAt issuedAt ReturnedAt PublishAddresses ExemptStack ChecksCallers LimitsFailover
+  OmitsShortName EgressQuarantine DefaultLogDriver Independent Warning previous-outcome lossDelay keptUntil
+  primarySince isBehind clones countedAt includesThis isOfMember requesterStack isByAdmin)
 
 # containerd's own files, with the image, are left out for their size.
 archive() { tar -C "$data" --exclude ./containerd --exclude ./restic-cache --sort name -c . | gzip -9n; }
@@ -43,6 +46,7 @@ back_up() { ctl swarm backup "$output/swarm.backup" --passphrase-file "$credenti
 backup_holds() { backup_content "$output/swarm.backup" | finds -aF "$1"; }
 # In the packed encoding, a tag and a length precede the kind, and the next key's length follows it.
 backup_holds_kind() { backup_content "$output/swarm.backup" | LC_ALL=C finds -azP "(?s)\\x04Kind\\x06.$1\\x04Name"; }
+has_stored() { back_up && backup_holds "$1"; }
 has_cross_signature() { back_up && backup_holds_kind peer-cross-signature; }
 snapshots() { find "$data/swarm" -name 'raft.db-snapshot-*' | sort; }
 has_one_new_snapshot() { [[ $(snapshots) != "$1" && $(snapshots | wc -l) = 1 ]]; }
@@ -64,6 +68,22 @@ create_member() {
   program='exec sleep 1000000' create_service member-proxy --sidecar-of member
   eventually 60 "the worker's sidecar" runs member-proxy 1
   eventually 60 "the worker's primary" reports /tasks 'any(.Status.Role == "primary")'
+}
+
+# The volumes of members that never had a primary are kept once node 3 is down. Node 3 is to get a clone of `cloned`.
+create_member_volumes() {
+  create_service members --replicas 2 --constraint node.hostname==node3 --mount 'source=member{{.Task.Slot}},target=/data' \
+    --primary-http 80/absent --volume-on-loss start-empty
+  create_service cloned --constraint node.hostname==node1 --mount source=cloned,target=/data
+  for volume in member1 member2 cloned; do await_volume $volume '.Users[0].Running'; done
+  # Until then, a node with another's volume may be the same machine under a new ID.
+  eventually 60 "node 3 to be two minutes old" reports /nodes/node3 'now - (.CreatedAt | sub("\\..*"; "Z") | fromdate) > 122'
+  cluster stop 3 TERM
+  cp -a "$data/volumes/cloned" "$CLUSTER_DIR/n3/data/volumes"
+  hold_user_chain 3 8085
+  cluster start 3
+  eventually 30 "node 3 to hold its rule back" holds_user_chain 3
+  eventually 60 "the clone to be recorded" has_stored clones
 }
 
 # Node 2 is the peer `east`, and node 3 a worker that holds sticky slots. Both are gone at the end.
@@ -90,6 +110,7 @@ create_remote_objects() {
   eventually 60 "the worker's task" runs sticky 1
   if has_volumes; then link_repository 1; create_volumes; fi
   if has_applications; then create_member; fi
+  if has_safeguards; then create_member_volumes; fi
   # The only manager of a swarm saves no assignments, so agent.db is recorded on the worker.
   cluster stop 3 TERM
   data=$CLUSTER_DIR/n3/data archive >"$output/worker.tar.gz"
@@ -159,12 +180,13 @@ record_with_extensions() {
     create_credentials
     if has_applications; then create_applications; fi
     create_run_history
+    if has_safeguards; then create_safeguards; fi
     tar -C "$repository" --sort name -c . | gzip -9n >"$output/repository.tar.gz"
   fi
   describe_fixture | gzip -9n >"$output/objects.json.gz"
   back_up
   for kind in "${resource_kinds[@]}"; do backup_holds_kind "$kind" || fail "the state has no resource of the kind $kind"; done
-  for field in "${stored_fields[@]}"; do backup_holds "$field" || fail "the state has no field $field"; done
+  is "fields that the state lacks" "" "$(for field in "${stored_fields[@]}"; do backup_holds "$field" || echo "$field"; done)"
 
   cluster stop 1 STOP
   is "the snapshots while all objects must be in the log" "$first_snapshots" "$(snapshots)"

@@ -12,6 +12,8 @@ source "$root/Scripts/upgrade-test.d/volumes.sh"
 source "$root/Scripts/upgrade-test.d/credentials.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/applications.sh
 source "$root/Scripts/upgrade-test.d/applications.sh"
+# shellcheck source=../../../Scripts/upgrade-test.d/safeguards.sh
+source "$root/Scripts/upgrade-test.d/safeguards.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/fixture.sh
 source "$root/Scripts/upgrade-test.d/fixture.sh"
 recorded=$CLUSTER_DIR/recorded.json
@@ -91,6 +93,10 @@ open_log() {
   has_applications || return 0
   check_applications
   check_application_data
+  has_safeguards || return 0
+  check_safeguards
+  check_safeguard_data
+  eventually 30 "a line in the format swarm" finds 'service="leaky".*central line' "$CLUSTER_DIR/syslog"
 }
 
 open_snapshot() {
@@ -127,8 +133,10 @@ restore_backup() {
   check_extensions
   check_peers_and_slots
   if has_applications; then check_applications; fi
+  if has_safeguards; then check_safeguards; fi
 }
 
+notes_held_rules() { { ctl doctor || true; } | finds DOCKER-USER; }
 open_worker() {
   step "a worker without a manager"
   hours=24 address=198.18.0.13 boot "$fixture/worker.tar.gz"
@@ -137,6 +145,11 @@ open_worker() {
   # It listens once it has read agent.db.
   eventually 30 "the worker's port" cluster client busybox nc -w 1 198.18.0.13 2377 -e true
   ! cluster logs 1 | grep "task assignments" || fail "the worker cannot read its assignments"
+  has_safeguards || return 0
+  cluster run 1 iptables -N DOCKER-USER
+  block_in_user_chain 1 8085
+  eventually 30 "the worker to hold its rule in DOCKER-USER back" notes_held_rules
+  ! jumps_to_user_chain 1 || fail "the rule in DOCKER-USER acts, although nobody has confirmed that"
 }
 
 cluster up 1 >/dev/null
@@ -145,7 +158,7 @@ cluster kill 1
 mv "$data/containerd" "$CLUSTER_DIR"
 "$(command -v clang || command -v cc)" -shared -fPIC -o "$CLUSTER_DIR/clock.so" "$root/Scripts/trials.d/shifted-clock.c"
 
-for release in ${RELEASES:-0.4 0.3 0.2}; do
+for release in ${RELEASES:-0.5 0.4 0.3 0.2}; do
   fixture=$fixtures/$release credentials=$fixtures/$release
   zcat "$fixture/objects.json.gz" >"$recorded"
   if has_volumes; then rm -rf "$repository" && mkdir "$repository" && tar -C "$repository" -xf "$fixture/repository.tar.gz"; fi
