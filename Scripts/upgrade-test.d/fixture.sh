@@ -1,6 +1,10 @@
 # Shared by write-fixture.sh and the scenario released-state.sh. Source it after extensions.sh.
 # shellcheck disable=SC2034,SC2154
 fixtures=$root/Tests/ClusterTests/Scenarios/released-state data=$CLUSTER_DIR/n1/data
+# Whether the fixture of `release` has the objects of volumes.sh and credentials.sh, of applications.sh, and of safeguards.sh.
+has_volumes() { [ "${release_levels[$release]}" -ge 11 ]; }
+has_applications() { [ "${release_levels[$release]}" -ge 16 ]; }
+has_safeguards() { [ "${release_levels[$release]}" -ge 17 ]; }
 # The dashboard makes a certificate of its own only beyond loopback, and only without the flags for TLS.
 dashboard_flags="--dashboard-addr 198.18.0.11:9000"
 # One self-signed certificate serves as the CA, the server's and the client's.

@@ -2,14 +2,10 @@
 # Source it after Tests/ClusterTests/Scenarios/common.sh.
 objects_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # The feature level of each release, and of this tree.
+# shellcheck disable=SC2034
 declare -A release_levels=([0.1]=1 [0.2]=5 [0.3]=11 [0.4]=16 [0.5]=17)
 # shellcheck disable=SC2034
-tree_level=17
-# Whether `release` has the objects of extensions.sh, those of volumes.sh and credentials.sh, and so on.
-has_extensions() { [ "${release_levels[$release]}" -ge 5 ]; }
-has_volumes() { [ "${release_levels[$release]}" -ge 11 ]; }
-has_applications() { [ "${release_levels[$release]}" -ge 16 ]; }
-has_safeguards() { [ "${release_levels[$release]}" -ge 17 ]; }
+tree_level=18
 
 # create_objects NODES: one of every kind of object, in a cluster of NODES nodes.
 create_objects() {

@@ -11,36 +11,21 @@ declare -A payload_kinds=([AccessToken]=token [BackupTarget]=backup-target [Clie
   [JobCommand]=- [PlacementRequest]=- [QuarantineRequest]=- [ScalingStep]=- [VolumeCommand]=- [VolumeSurvey]=-)
 # The kinds that the release's source declares, and that its fixture must therefore hold.
 resource_kinds=()
-if has_extensions; then
-  require_commit "$commit"
-  payloads=$(git grep -ohP '(struct|enum|class|extension) \K[\w.]+(?=:[^{]*\bResourcePayload\b)' "$commit" -- 'Sources/*.swift')
-  for payload in $payloads; do
-    [ -n "${payload_kinds[$payload]:-}" ] ||
-      die "release $release has the payload $payload. Create one in Scripts/upgrade-test.d, and add it to payload_kinds."
-    [ "${payload_kinds[$payload]}" = - ] || resource_kinds+=("${payload_kinds[$payload]}")
-  done
-fi
+require_commit "$commit"
+payloads=$(git grep -ohP '(struct|enum|class|extension) \K[\w.]+(?=:[^{]*\bResourcePayload\b)' "$commit" -- 'Sources/*.swift')
+for payload in $payloads; do
+  [ -n "${payload_kinds[$payload]:-}" ] ||
+    die "release $release has the payload $payload. Create one in Scripts/upgrade-test.d, and add it to payload_kinds."
+  [ "${payload_kinds[$payload]}" = - ] || resource_kinds+=("${payload_kinds[$payload]}")
+done
 # Optional fields that only some steps set.
-stored_fields=()
-! has_volumes || stored_fields+=(AccountKey RetiredValues)
-! has_applications || stored_fields+=(RestoreID ImposedRules PartnerID AssignedRole IngressLast usesStaging batch confirmed)
-! has_safeguards || stored_fields+=(RestoredAt issuedAt ReturnedAt PublishAddresses ExemptStack ChecksCallers LimitsFailover
-  OmitsShortName EgressQuarantine DefaultLogDriver Independent Warning previous-outcome lossDelay keptUntil
-  primarySince isBehind clones countedAt includesThis isOfMember requesterStack isByAdmin)
+stored_fields=(AccountKey RetiredValues RestoreID ImposedRules PartnerID AssignedRole IngressLast usesStaging batch confirmed
+  RestoredAt issuedAt ReturnedAt PublishAddresses ExemptStack ChecksCallers LimitsFailover OmitsShortName EgressQuarantine
+  DefaultLogDriver Independent Warning previous-outcome lossDelay keptUntil primarySince isBehind clones countedAt includesThis
+  isOfMember requesterStack isByAdmin)
 
 # containerd's own files, with the image, are left out for their size.
 archive() { tar -C "$data" --exclude ./containerd --exclude ./restic-cache --sort name -c . | gzip -9n; }
-
-record_first_release() {
-  # A short interval puts the objects into a snapshot. The config that follows is only in the log.
-  ctl swarm update --snapshot-interval 10
-  create_objects 1
-  ctl swarm update --snapshot-interval 10000
-  printf 'last' | ctl config create after-snapshot -
-  describe_objects 1 >"$output/objects.json"
-  cluster stop 1 TERM
-  archive >"$output/data.tar.gz"
-}
 
 back_up() { ctl swarm backup "$output/swarm.backup" --passphrase-file "$credentials/passphrase"; }
 backup_holds() { backup_content "$output/swarm.backup" | finds -aF "$1"; }
@@ -108,13 +93,14 @@ create_remote_objects() {
   ctl service rm removed
   ctl service scale --detach sticky=1
   eventually 60 "the worker's task" runs sticky 1
-  if has_volumes; then link_repository 1; create_volumes; fi
-  if has_applications; then create_member; fi
-  if has_safeguards; then create_member_volumes; fi
+  link_repository 1
+  create_volumes
+  create_member
+  create_member_volumes
   # The only manager of a swarm saves no assignments, so agent.db is recorded on the worker.
   cluster stop 3 TERM
   data=$CLUSTER_DIR/n3/data archive >"$output/worker.tar.gz"
-  if has_applications; then ctl service rm member-proxy member; fi
+  ctl service rm member-proxy member
   ctl node update --availability drain node3
 
   # The cross signature is stored during a rotation, which lasts while node 3 is away.
@@ -157,13 +143,13 @@ create_run_history() {
 }
 
 # Records one state three times: as log entries after a crash, as a snapshot under autolock, and as a backup.
-record_with_extensions() {
+record() {
   local first_snapshots kind field
   credentials=$output
   echo throw-away >"$credentials/passphrase"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=alice -days 3650 -keyout - \
     >"$credentials/alice.pem" 2>/dev/null
-  if has_applications; then restore_swarm; fi
+  restore_swarm
   cluster stop 1 TERM
   DAEMON_ARGS=$dashboard_flags cluster start 1
   eventually 30 "the dashboard's certificate" test -s "$data/dashboard.pem"
@@ -176,13 +162,11 @@ record_with_extensions() {
   create_objects 1
   create_extensions
   create_local_objects
-  if has_volumes; then
-    create_credentials
-    if has_applications; then create_applications; fi
-    create_run_history
-    if has_safeguards; then create_safeguards; fi
-    tar -C "$repository" --sort name -c . | gzip -9n >"$output/repository.tar.gz"
-  fi
+  create_credentials
+  create_applications
+  create_run_history
+  create_safeguards
+  tar -C "$repository" --sort name -c . | gzip -9n >"$output/repository.tar.gz"
   describe_fixture | gzip -9n >"$output/objects.json.gz"
   back_up
   for kind in "${resource_kinds[@]}"; do backup_holds_kind "$kind" || fail "the state has no resource of the kind $kind"; done
@@ -208,12 +192,7 @@ require_release
 # A failed recording leaves the old fixture as it is.
 output=$CLUSTER_DIR/fixture
 mkdir "$output"
-if has_extensions; then
-  fixture=$fixtures/$release
-  record_with_extensions >/dev/null
-else
-  fixture=$fixtures
-  record_first_release >/dev/null
-fi
+fixture=$fixtures/$release
+record >/dev/null
 install -D -m 644 -t "$fixture" "$output"/*
 echo "wrote $fixture"

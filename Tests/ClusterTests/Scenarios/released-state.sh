@@ -16,7 +16,7 @@ source "$root/Scripts/upgrade-test.d/applications.sh"
 source "$root/Scripts/upgrade-test.d/safeguards.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/fixture.sh
 source "$root/Scripts/upgrade-test.d/fixture.sh"
-recorded=$CLUSTER_DIR/recorded.json
+recorded=$CLUSTER_DIR/recorded.json floor_level=${release_levels[0.5]}
 
 step() { echo "[$SECONDS s] release $release: $*"; }
 # boot [ARCHIVE]: reboots the node with only the image and the archive's files. `hours` and `address` are optional.
@@ -36,7 +36,8 @@ boot() {
 # compare DESCRIBE [FILTER]: that function reports the recorded objects, as the jq filter changes them.
 compare() {
   eventually 30 "the manager to serve its state" ctl node ls
-  jq "${2:-.}" "$recorded" >"$CLUSTER_DIR/expected.json"
+  eventually 30 "the migration to record level $floor_level" reports /swarmd/features ".LevelInUse == $floor_level"
+  jq "del(.features) | ${2:-.}" "$recorded" >"$CLUSTER_DIR/expected.json"
   "$1" 1 >"$CLUSTER_DIR/found.json"
   is "changed objects" "" "$(changed_values "$CLUSTER_DIR"/{expected,found}.json)"
 }
@@ -65,6 +66,29 @@ check_peers_and_slots() {
   create_service removed --placement-sticky >/dev/null 2>&1
   eventually 30 "the removed service's slot to return to its node" waits_for_node removed
   eventually 30 "the sticky slot to wait for its node" waits_for_node sticky
+}
+
+has_level() { reports /swarmd/features ".Level == $1 and .LevelInUse == $floor_level"; }
+has_pending_changes() { reports /swarmd/features '.PendingChanges | length > 0'; }
+has_risen_or_asks() { has_level "$tree_level" || has_pending_changes; }
+# The swarm reaches this tree's level by itself, or once its pending changes are confirmed. This removes the recorded worker.
+check_level() {
+  local worker
+  worker=$(api 1 /swarmd/features | jq -r '.Nodes[] | select(.Hostname == "node3").ID')
+  if [ -n "$worker" ]; then
+    has_level "$floor_level" || fail "the levels beside a node of release $release that is down: $(api 1 /swarmd/features)"
+    ctl node rm --force "$worker" >/dev/null
+  fi
+  eventually 60 "level $tree_level, or a pending change" has_risen_or_asks
+  if has_pending_changes; then
+    api 1 /swarmd/features | jq -r '.PendingChanges[] | "pending: \(.Subject): \(.Text)"'
+    has_level "$floor_level" || fail "the levels while changes are pending: $(api 1 /swarmd/features)"
+    ! has_safeguards || fail "a change is pending for what release $release has created"
+    ctl swarm features --confirm >/dev/null
+    eventually 30 "level $tree_level after the confirmation" has_level "$tree_level"
+  fi
+  ! has_pending_changes || fail "changes are pending at level $tree_level: $(api 1 /swarmd/features)"
+  eventually 60 "the stack's port at level $tree_level" serves http://198.18.0.11:8081 "release 2"
 }
 
 # An expired session is deleted.
@@ -162,9 +186,10 @@ for release in ${RELEASES:-0.5 0.4 0.3 0.2}; do
   fixture=$fixtures/$release credentials=$fixtures/$release
   zcat "$fixture/objects.json.gz" >"$recorded"
   if has_volumes; then rm -rf "$repository" && mkdir "$repository" && tar -C "$repository" -xf "$fixture/repository.tar.gz"; fi
-  open_log
-  open_snapshot
-  restore_backup
+  for open in open_log open_snapshot restore_backup; do
+    $open
+    check_level
+  done
   open_worker
 done
 
@@ -174,6 +199,7 @@ cp "$fixtures/objects.json" "$recorded"
 boot "$fixtures/data.tar.gz"
 compare describe_objects
 check_node
+check_level
 
 # A file of a newer release stops the daemon before it changes anything.
 swarmd=$(readlink "/proc/$(<"$CLUSTER_DIR/n1/swarmd.pid")/exe")
