@@ -12,7 +12,7 @@ package_files() {
   done
   sed -e "s/@ARCHITECTURE@/$(dpkg --print-architecture)/; s/@SIZE@/$(du -sk "$tree" | cut -f1)/; s/@LIBRARIES@/$3/" \
     Scripts/package.d/control >"$tree/DEBIAN/control"
-  install -m 755 Scripts/package.d/{postinst,prerm,postrm} "$tree/DEBIAN"
+  install -m 755 Scripts/package.d/p{re,ost}* "$tree/DEBIAN"
   install -m 644 Scripts/package.d/triggers "$tree/DEBIAN"
   install -D -m 755 -t "$tree/usr/lib/swarmd" Scripts/package.d/{docker,docker-command}
   # The trees of earlier releases lack this file.
