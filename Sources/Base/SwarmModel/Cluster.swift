@@ -224,7 +224,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var gossipKeysChangedAt: Timestamp?
     /// Nodes that were removed, each until the last certificate that it may have ends; ours, hidden from clients.
     package var removedNodes: [ObjectID: Timestamp]?
-    /// The default of `volume.on-loss`; nil in a swarm that an earlier release created. Hidden from Docker's API.
+    /// The default of `volume.on-loss`; never nil from feature level 18 on. Hidden from Docker's API.
     package var volumeOnLoss: VolumeLossPolicy?
     /// New with each `swarm restore`, which keeps the swarm's ID.
     package var restoreID: String?

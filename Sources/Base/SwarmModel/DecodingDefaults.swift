@@ -24,7 +24,7 @@ extension NodeStatus: ZeroDecodable { static var zeroValue: NodeStatus { NodeSta
 extension NodeDescription: ZeroDecodable {
     static var zeroValue: NodeDescription {
         var description = NodeDescription()
-        description.featureLevel = .base
+        description.featureLevel = .unreported
         return description
     }
 }

@@ -29,10 +29,4 @@ package enum LogDriverCheck {
         else { return [] }
         return ["service \(service.name) sends no central logs, unless you remove its own log options"]
     }
-
-    /// A node of an earlier release would fail every task that has this driver.
-    package static func features(of driver: Driver?, replacing old: Driver?) -> [Feature] {
-        guard TaskOrigin.isSent(with: driver?.options), !TaskOrigin.isSent(with: old?.options) else { return [] }
-        return [Feature("the log option syslog-format=swarm", level: .safeguards)]
-    }
 }

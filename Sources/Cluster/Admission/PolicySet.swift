@@ -16,12 +16,11 @@ package struct PolicySet: Sendable {
 
     /// Gives the service the lists of its stack.
     package func imposeRules(on service: inout Service) {
-        guard store.featureLevelInUse >= .sharing else { return }
         let policy: EffectivePolicy = policy(of: stackName(in: service.spec.labels))
         let allowTo: String? = service.imposedRules?.egressQuarantine == nil ? policy.allowTo : EgressRule.nobody
         let hasList: Bool = allowTo != nil || service.spec.labels?[EgressRule.label] != nil
         service.editImposedRules { rules in
-            if rules.allowTo != allowTo, store.featureLevel >= .safeguards { rules.limitsFailover = true }
+            if rules.allowTo != allowTo { rules.limitsFailover = true }
             if !hasList { rules.limitsFailover = nil }
             (rules.allowFrom, rules.allowTo) = (policy.allowFrom, allowTo)
         }

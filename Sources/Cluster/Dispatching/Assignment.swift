@@ -82,7 +82,7 @@ package struct TaskEndpoint: Sendable, Equatable, Codable, Identifiable {
     package var isQuarantined: Bool?
     /// True if the task's node is down, but the task has not been replaced. Its connections are kept.
     package var isAwaited: Bool?
-    /// Set if the task does not serve, but its own names may resolve. A leader of an older release never sets it.
+    /// Set if the task does not serve, but its own names may resolve.
     package var nameClaim: NameClaim?
     /// Nil without a `primary.*` probe.
     package var role: TaskRole?

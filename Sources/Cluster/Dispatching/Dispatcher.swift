@@ -163,9 +163,9 @@ package struct Dispatcher: Sendable {
             return outcome
         }
         switch message {
-        case .open(let attempt, let held, _, let level):
+        case .open(let attempt, let held, _, _):
             lastHeard[node] = now
-            request(by: node) { $0.opening = .init(attempt: attempt, held: held, level: level, receivedAt: now) }
+            request(by: node) { $0.opening = .init(attempt: attempt, held: held, receivedAt: now) }
         case .beat(let id, let version, _):
             guard isKnown(id, node, &outcome) else { break }
             lastHeard[node] = now

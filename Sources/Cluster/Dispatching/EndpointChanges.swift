@@ -3,9 +3,6 @@ package import SwarmModel
 
 /// The tasks of one service that came, changed or went. It is sent and saved in place of the service's whole list.
 package struct EndpointChanges: Sendable, Equatable, Codable {
-    /// Nodes below this level can neither read nor relay it.
-    package static let level: FeatureLevel = .verification
-
     package let serviceID: ObjectID
     package let changed: [TaskEndpoint]
     package let removed: [ObjectID]

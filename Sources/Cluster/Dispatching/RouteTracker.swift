@@ -20,8 +20,6 @@ package struct RouteTracker: Sendable {
     package enum Peer: Sendable {
         /// Its host is alive, although its daemon may be restarting.
         case confirms
-        /// Its release does not know the request.
-        case tooOld
         /// Its host is dead, or it has left the swarm.
         case gone
     }
@@ -58,12 +56,8 @@ package struct RouteTracker: Sendable {
         var index: UInt64
         var createdAt: Instant
         var missing: Set<ObjectID>
-        var hasOldNodes: Bool = false
 
-        var endsAt: Instant {
-            guard missing.isEmpty else { return createdAt + DrainSettings.confirmationTimeout }
-            return hasOldNodes ? createdAt + DrainSettings.fallbackDelay : createdAt
-        }
+        var endsAt: Instant { missing.isEmpty ? createdAt : createdAt + DrainSettings.confirmationTimeout }
     }
 
     private struct Progress: Sendable {
@@ -233,8 +227,7 @@ package struct RouteTracker: Sendable {
         }
         for number in released {
             barriers[number]?.missing.remove(id)
-            if peer == .tooOld { barriers[number]?.hasOldNodes = true }
-            if let barrier = barriers[number], barrier.missing.isEmpty, barrier.endsAt <= now { finish(number) }
+            if barriers[number]?.missing.isEmpty == true { finish(number) }
         }
         progress.barriers.removeFirst(released.count)
         guard let oldest = progress.barriers.first else { return nil }

@@ -19,8 +19,6 @@ struct SentEndpoints: Sendable {
     /// By fingerprint, and by pair of fingerprints: what was found for one node serves the others.
     private var versions: [UInt64: Version] = [:]
     private var differences: [[UInt64]: EndpointChanges] = [:]
-    /// False while a manager is too old to relay changes.
-    var isRelayable: Bool = true
 
     mutating func storeChanged() { (versions, differences) = ([:], [:]) }
 
@@ -47,7 +45,7 @@ struct SentEndpoints: Sendable {
             if case .endpoints(let service) = item {
                 let (old, new): (Version?, Version?) = (own[service.id], version(of: service, sent))
                 own[service.id] = new
-                if isRelayable, let old, let new, let changes = difference(from: old, to: new) {
+                if let old, let new, let changes = difference(from: old, to: new) {
                     short.endpointChanges.append(changes)
                     continue
                 }

@@ -72,7 +72,7 @@ package enum AgentMessage: Sendable, Equatable {
     case statuses(SessionID, number: UInt64, [ObjectID: TaskStatus])
     /// The node's kernel and resolver have applied the assignment at this position, or a later one.
     case routesConfirmed(StreamPosition)
-    /// Asks for the leases of the node's fenced tasks. It needs feature level 14.
+    /// Asks for the leases of the node's fenced tasks.
     case renewLeases(LeaseRequest)
 
     /// For whom it is, whoever gets it.
@@ -107,7 +107,7 @@ package enum DispatchMessage: Sendable, Equatable {
     case sessionUnknown(SessionID)
     /// The leader has no such node.
     case nodeUnknown(LeaderClaim)
-    /// Asks for ``AgentMessage/routesConfirmed(_:)``. It goes only to and through nodes of feature level 3 or higher.
+    /// Asks for ``AgentMessage/routesConfirmed(_:)``.
     case confirmRoutes(StreamPosition)
     case leasesRenewed(LeaseRequest, tasks: [ObjectID])
 }

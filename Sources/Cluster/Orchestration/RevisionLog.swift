@@ -25,7 +25,7 @@ package struct RevisionLog: Codable {
 
     /// Oldest first, and never empty.
     private var entries: [Entry]
-    /// Of the current revision. A leader of an earlier release changes the specification without changing the log.
+    /// Of the current revision. It shows whether the specification was changed without the log.
     private var digest: UInt64
 
     /// The stored log, extended by what the service's previous and current specification add to it.

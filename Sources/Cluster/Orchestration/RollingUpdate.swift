@@ -125,7 +125,7 @@ extension Workspace {
     /// Whether a busy slot counts against the parallelism. One that waits for other slots gives its turn to them.
     private mutating func takesTurn(_ slot: UpdatedSlot, needsRepair: Bool) -> Bool {
         guard let task = slot.task else { return true }
-        guard let replacement = task.replacement else { return !(usesStandbys && task.isUnplaceable) }
+        guard let replacement = task.replacement else { return !task.isUnplaceable }
         guard task.isStandby, let old = store.tasks[replacement.predecessor] else { return true }
         let stop: StopAnswer = answer(toStop: old, for: replacement.cause(ofStopping: old))
         return stop.protection != .lastServingTask && !(stop.awaitsTurn && needsRepair)
@@ -211,7 +211,6 @@ extension Workspace {
         guard !slots.isEmpty, let ports else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
         var verdict = AddressForecast.Verdict.available
-        let usesStandby = usesStandbys
         var held: String?
         for slot in slots {
             guard !draft.isFull else {
@@ -220,7 +219,7 @@ extension Workspace {
             }
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
-            held = replace(slot, of: service, startFirst: startFirst, usesStandby: usesStandby, ports: ports) ?? held
+            held = replace(slot, of: service, startFirst: startFirst, ports: ports) ?? held
         }
         if verdict != .available { awaitsOtherService = true }
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
@@ -252,11 +251,11 @@ extension Workspace {
 
     /// Returns what the slot waits for, if its task may not stop yet.
     private mutating func replace(
-        _ slot: Slot, of service: Service, startFirst: Bool, usesStandby: Bool, ports: RequiredPorts
+        _ slot: Slot, of service: Service, startFirst: Bool, ports: RequiredPorts
     ) -> String? {
         let isExcluded = isExcluded(slot, by: service)
         var old = isExcluded ? nil : slot.live.first
-        if !startFirst, !usesStandby || old?.status.state ?? .new < .starting { old = nil }
+        if !startFirst, old?.status.state ?? .new < .starting { old = nil }
         for task in slot.current where task.id != old?.id {
             guard requestStop(task, for: .update) else { return waitOfStop(of: task) }
         }

@@ -14,7 +14,7 @@ extension Workspace {
                 if let node = node(of: slot, isReleased: stored[String(number)] != nil) { nodes[String(number)] = node }
             }
             // A slot goes with its data: after a move or a restore, and to a node that has rejoined under a new ID.
-            for key in store.tracksVolumes ? Array(nodes.keys) : [] {
+            for key in Array(nodes.keys) {
                 let names: [String] = store.trackedVolumes(of: service, slot: Int(key) ?? 0)
                 if let volume = names.compactMap({ store.volumes[$0] }).first { nodes[key] = volume.node ?? "" }
             }

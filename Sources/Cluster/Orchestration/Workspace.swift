@@ -42,8 +42,6 @@ struct Workspace<Generator: RandomNumberGenerator> {
     }
 
     var store: ObjectStore { draft.store }
-    /// An older leader would start a standby beside the task that it replaces.
-    var usesStandbys: Bool { store.featureLevel >= .resilience }
 
     mutating func revisit(at time: Timestamp) { revisitAt = revisitAt.map { min($0, time) } ?? time }
 

@@ -197,8 +197,8 @@ extension World {
             guard nodes[node].containers[id]?.info.state == .running else { break }
             try SidecarOrderCheck(node: nodes[node]).checkSignal(to: task, checker.truth)
             try writeToVolumes(on: node)
-            // Old nodes confirm nothing, and a node that leaves does not wait.
-            if plan.levels == .uniform, !nodes[node].hasLeft {
+            // A node that leaves does not wait.
+            if !nodes[node].hasLeft {
                 try checker.routes.checkSignal(to: task, all: nodes, checker.truth, at: now)
             }
             guard nodes[node].containers[id]?.application == nil else {

@@ -96,7 +96,7 @@ package struct World {
         (self.seed, self.plan) = (seed, plan)
         generator = SeededGenerator(seed: seed)
         for index in 0..<(plan.managers + plan.workers) { nodes.append(SimulatedNode(index: index)) }
-        if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .base } }
+        if plan.levels != .uniform { for index in nodes.indices { nodes[index].level = .floor } }
         workloads = plan.workloads.compactMap { Workloads.all[$0] }
         if plan.workloads.contains(where: [FailoverWorkload.name, FeatureWorkload.name].contains) {
             for index in nodes.indices { nodes[index].drift = pick([-20, 0, 20]) }
@@ -402,8 +402,10 @@ package struct World {
         ingress.spec = NetworkSpec(name: "ingress", ingress: true)
         var front = SwarmModel.Network(id: "front")
         front.spec = NetworkSpec(name: "front")
+        var cluster = Cluster(id: "cluster")
+        cluster.volumeOnLoss = .startEmpty
         return [
-            .create(.cluster(Cluster(id: "cluster"))), .create(.node(node)), .create(.network(ingress)),
+            .create(.cluster(cluster)), .create(.node(node)), .create(.network(ingress)),
             .create(.network(front)),
         ]
     }
@@ -412,6 +414,7 @@ package struct World {
         var description = NodeDescription()
         description.hostname = nodes[node].id
         description.featureLevel = reportedLevel(of: node)
+        description.heldUserChains = heldUserChains(of: node)
         description.platform = Platform(architecture: "x86_64", os: "linux")
         description.resources = Resources(nanoCPUs: 8_000_000_000, memoryBytes: Self.nodeMemory)
         return description

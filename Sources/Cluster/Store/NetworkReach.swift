@@ -20,7 +20,7 @@ extension ObjectStore {
         hasOnlyInternalNetworks(spec) && spec.endpointSpec?.ports?.contains { !$0.isHostMode } == true
     }
 
-    /// Whether a service on internal networks reaches every address, as it did before egress lists.
+    /// Whether a service on internal networks reaches every address. The newest feature level ends that.
     package func leaksThroughIngress(_ service: Service) -> Bool {
         routesOnlyThroughIngress(service.spec) && service.imposedRules?.closesIngress != true
             && service.imposedRules?.allowTo == nil && service.spec.options.allowTo == nil

@@ -140,7 +140,6 @@ extension ObjectStore {
             } else {
                 downNodes.remove(node.id)
             }
-            noteLevel(of: node.id, changingTo: after == nil ? nil : node.description.featureLevel)
         case .network(let network):
             if network.spec.ingress == true { surroundingsChangedAt = index }
             for service in servicesByNetwork.unordered(network.id) { noteChange(of: service, at: index) }
@@ -155,22 +154,10 @@ extension ObjectStore {
             guard after != nil else { return resourcesByKind.remove(resource.id, under: resource.spec.kind) }
             resourcesByKind.insert(resource.id, under: resource.spec.kind)
             guard resource.id == FeatureUse.kind else { return }
-            surroundingsChangedAt = index
             // A record that cannot be read is from a newer release.
-            featureLevelInUse = (try? resource.spec.payload(as: FeatureUse.self).level) ?? FeatureLevel(rawValue: .max)
+            featureUse = (try? resource.spec.payload(as: FeatureUse.self)) ?? .init(level: FeatureLevel(rawValue: .max))
         case nil: break
         }
-    }
-
-    /// Before the node is written. `level` is nil for one that is removed.
-    private mutating func noteLevel(of node: ObjectID, changingTo level: FeatureLevel?) {
-        guard surroundingsChangedAt != index, nodes[node]?.description.featureLevel != level else { return }
-        var lowest = level
-        nodes.forEach { other in
-            guard other.id != node else { return }
-            lowest = min(lowest ?? other.description.featureLevel, other.description.featureLevel)
-        }
-        if max(lowest ?? .base, featureLevelInUse) != featureLevel { surroundingsChangedAt = index }
     }
 
     /// Most changes of a task leave its service, node and networks as they are.

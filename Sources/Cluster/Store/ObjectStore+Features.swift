@@ -3,26 +3,23 @@ package import SwarmModel
 
 /// The swarm's feature level. It follows from replicated objects alone, so every manager computes the same.
 extension ObjectStore {
-    /// The highest level that every node supports, counting nodes that are down. It is never below
-    /// ``featureLevelInUse``, because a node under that level takes no part in the swarm.
+    private static let maximumNamedNodes = 20
+
+    /// The level that the leader has recorded as reached, while every node supports it. Nodes that are down count too.
+    /// It is never below ``featureLevelInUse``, because a node under that level takes no part in the swarm.
     package var featureLevel: FeatureLevel {
-        var lowest: FeatureLevel?
-        nodes.forEach { lowest = min(lowest ?? $0.description.featureLevel, $0.description.featureLevel) }
-        return max(lowest ?? .base, featureLevelInUse)
+        var lowest: FeatureLevel = featureUse?.reached ?? .floor
+        nodes.forEach { lowest = min(lowest, $0.description.featureLevel) }
+        return max(lowest, featureLevelInUse)
     }
 
-    /// Throws `failedPrecondition`, naming the nodes to upgrade, unless the swarm can use the feature.
-    ///
-    /// A node that has `advertised` a sufficient level is not named, even if the store does not have that level yet.
-    package func require(_ feature: Feature, advertised: [ObjectID: FeatureLevel] = [:]) throws(SwarmError) {
-        guard feature.level > featureLevelInUse, feature.level > featureLevel else { return }
-        let problem = "\(feature.name) needs feature level \(feature.level), but the swarm is at level \(featureLevel)"
-        let outdated = nodes.sorted.filter {
-            max($0.description.featureLevel, advertised[$0.id] ?? .base) < feature.level
-        }
-        guard !outdated.isEmpty else {
-            throw SwarmError(.failedPrecondition, "\(problem). The last upgrade is not recorded yet: try again")
-        }
+    /// A node below this level cannot be a member.
+    package var featureLevelInUse: FeatureLevel { max(featureUse?.level ?? .floor, .floor) }
+
+    /// Throws `failedPrecondition`, naming the nodes to upgrade, unless all of them support the newest level.
+    package func requireUpgradedNodes() throws(SwarmError) {
+        let outdated: [Node] = nodes.sorted.filter { !$0.description.isOfNewestLevel }
+        guard !outdated.isEmpty else { return }
         var names = outdated.prefix(Self.maximumNamedNodes).map { node in
             let state = node.status.state == "down" ? ", down" : ""
             return "\(node.description.hostname ?? "node") (\(node.id)\(state))"
@@ -30,21 +27,18 @@ extension ObjectStore {
         if outdated.count > names.count { names.append("and \(outdated.count - names.count) more") }
         throw SwarmError(
             .failedPrecondition,
-            "\(problem). Upgrade swarmd on these nodes, or remove them from the swarm: \(names.joined(separator: ", "))"
-        )
+            "not all nodes support feature level \(FeatureLevel.newest). Upgrade swarmd on these nodes, or remove them "
+                + "from the swarm: \(names.joined(separator: ", "))")
     }
 
-    /// The write that records the first use of a level; nil if that level is in use already.
-    ///
-    /// The record is a custom resource. Releases without feature levels cannot decode it, so they can never lead a
-    /// swarm whose state they would misread.
-    package func recordingUse(of level: FeatureLevel) throws(SwarmError) -> StoreAction? {
-        guard level > featureLevelInUse else { return nil }
+    /// The write that stores the record. It is nil if the record is stored already.
+    package func recording(_ use: FeatureUse) throws(SwarmError) -> StoreAction? {
+        guard use != featureUse else { return nil }
         guard var record = resources[FeatureUse.kind] else {
-            let spec = try CustomResourceSpec(name: "in-use", FeatureUse(level: level))
+            let spec = try CustomResourceSpec(name: "in-use", use)
             return .create(.resource(CustomResource(id: FeatureUse.kind, spec: spec)))
         }
-        try record.spec.setPayload(FeatureUse(level: level))
+        try record.spec.setPayload(use)
         return .update(.resource(record))
     }
 
@@ -56,14 +50,19 @@ extension ObjectStore {
             "cannot use the swarm's state: it needs feature level \(featureLevelInUse), and this release of swarmd "
                 + "supports level \(supported). Install a newer release")
     }
-
-    private static let maximumNamedNodes = 20
 }
 
-/// The payload of the resource that holds ``ObjectStore/featureLevelInUse``. Requests cannot change it.
-package struct FeatureUse: ResourcePayload {
+/// The swarm's record of its feature level.
+package struct FeatureUse: ResourcePayload, Equatable {
     package static let kind = "feature-level"
+    /// The level in use. A leader of release 0.5 skips egress lists and sidecars unless it finds their level here.
     package var level: FeatureLevel
+    /// The level whose defaults apply to every object.
+    package var reached: FeatureLevel?
+    /// The level whose pending changes an admin has confirmed, until it is reached.
+    package var confirmed: FeatureLevel?
+
+    package init(level: FeatureLevel) { self.level = level }
 
     package func validate() {}
 }

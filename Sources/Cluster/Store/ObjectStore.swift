@@ -16,9 +16,9 @@ package struct ObjectStore: Sendable {
     package internal(set) var resources: Table<CustomResource> {
         get { fields.resources } _modify { yield &fields.resources }
     }
-    /// The highest level of any feature that a request has used. It never falls.
-    package internal(set) var featureLevelInUse: FeatureLevel {
-        get { fields.featureLevelInUse } _modify { yield &fields.featureLevelInUse }
+    /// The record of the feature level. A leader writes it before anything else.
+    package internal(set) var featureUse: FeatureUse? {
+        get { fields.featureUse } _modify { yield &fields.featureUse }
     }
     /// Parts of the snapshot outside any object that this build does not know.
     package internal(set) var unknownFields: UnknownFields {
@@ -132,7 +132,7 @@ package struct ObjectStore: Sendable {
         var configs: Table<Config> = Table<Config>(isOrdered: false)
         var tasks: Table<SwarmTask> = Table<SwarmTask>(isOrdered: false)
         var resources: Table<CustomResource> = Table<CustomResource>()
-        var featureLevelInUse: FeatureLevel = FeatureLevel.base
+        var featureUse: FeatureUse?
         var unknownFields: UnknownFields = UnknownFields()
         var freed: FreedAddresses = FreedAddresses()
         var newTasks: ChangeSet = ChangeSet()

@@ -47,14 +47,8 @@ extension ObjectStore: Encodable, WritesUnknownFields {
 
     package func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: ImageKey.self)
-        // Other managers read the image, so it has the oldest format that can hold it.
-        if resources.isEmpty {
-            try container.encode(index, forKey: .index)
-        } else {
-            try container.encode(Self.resourcesFormat, forKey: .formatVersion)
-            // Releases that check no version would drop the resources. Without `index` they reject the image.
-            try container.encode(index, forKey: .appliedIndex)
-        }
+        try container.encode(Self.resourcesFormat, forKey: .formatVersion)
+        try container.encode(index, forKey: .appliedIndex)
         for kind in ObjectKind.allCases { try StoreTable(of: kind).encode(self, &container) }
         if !freed.isEmpty { try container.encode(freed, forKey: .freedAddresses) }
     }

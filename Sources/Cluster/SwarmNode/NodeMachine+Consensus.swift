@@ -1,6 +1,7 @@
 import Consensus
 import DequeModule
 import Dispatching
+import Membership
 import Store
 import SwarmCore
 import SwarmModel
@@ -97,6 +98,7 @@ extension NodeMachine {
         let known = mutations.contains(.keepsLostWrites) ? lostStore ?? store : store
         var fresh = ManagerMachine(claim: claim, known, setup: setup, at: now)
         fresh.dispatcher.mutations = dispatchMutations
+        fresh.levels.noteOldNodes(among: gossip?.members.filter { $0.id != nodeID } ?? [], known)
         manager = fresh
         return follow(.leaderKnown(claim), at: now, time)
     }

@@ -126,8 +126,8 @@ extension NodeMachine {
         return addresses
     }
 
-    /// Requests first, then what agents reported, then the nodes' status, then the plan; each from the store that the
-    /// one before it leaves behind.
+    /// The migration first, then requests, what agents reported, the nodes' status, and the plan; each from the store
+    /// that the one before it leaves behind.
     private mutating func nextBatch(
         at now: Instant, _ time: Timestamp, _ effects: inout [NodeEffect]
     ) -> [Proposal] {
@@ -135,6 +135,7 @@ extension NodeMachine {
         guard !raft.isHandingOver else { return [] }
         var batch: [Proposal] = []
         var bytes = 0
+        effects += migrate(at: time, &batch)
         let takesRequests = manager.map { manager in
             // With what goes anyway they cost no sync of their own.
             manager.pipeline.isWorthBatch(of: waiting.count) || !manager.statuses.isEmpty && !isHoldingStatuses
@@ -165,6 +166,7 @@ extension NodeMachine {
                     Pipeline.Write(transaction: Transaction(actions: actions, time: time)), to: &batch)
             }
         }
+        effects += migrate(at: time, &batch)
         let plan = nextPlan()
         if !plan.isEmpty {
             let write = Pipeline.Write(transaction: Transaction(actions: plan, time: time))
@@ -181,6 +183,13 @@ extension NodeMachine {
         }
         if !batch.isEmpty { manager?.pipeline.endBatch() }
         return batch
+    }
+
+    private mutating func migrate(at time: Timestamp, _ batch: inout [Proposal]) -> [NodeEffect] {
+        guard manager?.migration.isDue == true, let ahead = manager?.pipeline.store,
+            let actions = manager?.migration.takeActions(for: ahead), !actions.isEmpty
+        else { return [] }
+        return append(Pipeline.Write(transaction: Transaction(actions: actions, time: time)), to: &batch)
     }
 
     private mutating func nextPlan() -> [StoreAction] {
@@ -259,10 +268,9 @@ extension NodeMachine {
             write.respond = nil
         }
         batch.append(Proposal(payload: payload, ticket: nextTicket))
-        if let commit = manager?.pipeline.add(write), let store = manager?.pipeline.store,
-            commit.concernsPlanner(of: store)
-        {
-            manager?.needsPlan = true
+        if let commit = manager?.pipeline.add(write), let store = manager?.pipeline.store {
+            if commit.concernsPlanner(of: store) { manager?.needsPlan = true }
+            manager?.migration.note(commit, leadingTo: store)
         }
         return early
     }

@@ -101,16 +101,9 @@ extension NodeMachine {
                     kept.append(pending)
                     continue
                 }
-                // An older leader would store a label that it does not know, so this node checks too.
-                let features = request.requiredFeatures(in: store)
-                guard features.isEmpty || hasCaughtUp && store.cluster != nil else {
-                    kept.append(pending)
-                    continue
-                }
                 let number = nextForward
                 let message: PeerMessage
                 do throws(SwarmError) {
-                    for feature in features { try store.require(feature, advertised: advertisedLevels) }
                     message =
                         if case .attachment(_, let own) = request {
                             .ask(number: number, own, leader: leader)

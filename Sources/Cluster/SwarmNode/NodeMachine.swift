@@ -390,7 +390,7 @@ package struct NodeMachine: Sendable {
                 return answer(.peer(source, number: number), .failure(Self.noManager(source)))
             }
             do throws(SwarmError) {
-                // Older managers name no caller, and all of their clients are admins.
+                // The daemon's own requests name no caller.
                 let principal = try fields.value(of: .principal) ?? .daemon
                 return enqueue(.peer(source, number: number), .request(request, tokens, principal), at: now)
             } catch {

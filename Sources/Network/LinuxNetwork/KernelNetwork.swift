@@ -186,6 +186,12 @@ package actor KernelNetwork {
         return limits.filter { reserved.isSuperset(of: $0.value.sockets) }.map(\.key)
     }
 
+    /// Whether a table's `DOCKER-USER` gets no jump yet, and the programs of those that have rules there.
+    package var holdsUserChains: Bool { userChains.isHolding }
+    package var heldUserChains: [String] { userChains.heldPrograms }
+    /// Gives those rules their effect.
+    package func releaseUserChains() { log(userChains.release()) }
+
     /// The rules in `DOCKER-USER` that have no effect.
     package var userChainFindings: [Finding] { userChains.findings(for: desired?.publishedPorts ?? [], observed) }
 

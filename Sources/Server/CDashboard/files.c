@@ -215,6 +215,9 @@ END
 BEGIN("paging.js")
 #embed "Page/paging.js"
 END
+BEGIN("pending-changes.js")
+#embed "Page/pending-changes.js"
+END
 BEGIN("policy-editor.js")
 #embed "Page/policy-editor.js"
 END

@@ -83,13 +83,6 @@ package struct VolumeChecks {
 
     private func settings(of store: ObjectStore, _ volumes: [VolumeText]) -> [Finding] {
         var findings: [Finding] = []
-        if store.cluster?.volumeOnLoss == nil, volumes.contains(where: { !$0.volume.isExternal }) {
-            findings.append(
-                .note(
-                    .disk,
-                    "as in earlier releases, a task whose volume's node is lost starts elsewhere without its data",
-                    remedy: "run `swarmctl swarm update --volume-on-loss wait`"))
-        }
         let limit: Int = TrackedVolume.maximumCount
         if volumes.count >= limit - limit / 10 {
             findings.append(

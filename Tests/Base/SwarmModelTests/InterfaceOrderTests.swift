@@ -9,18 +9,17 @@ import Testing
         return spec
     }
 
-    private func isIngressLast(after old: ServiceSpec?, at level: FeatureLevel = .newest) -> Bool {
+    private func isIngressLast(after old: ServiceSpec?) -> Bool {
         var service = Service(id: "s", spec: spec("a", "b"))
-        service.chooseInterfaceOrder(after: old, at: level)
+        service.chooseInterfaceOrder(after: old)
         var rolledBack = service
         rolledBack.spec = old ?? ServiceSpec()
         #expect(!rolledBack.isIngressLast)
         return service.isIngressLast
     }
 
-    @Test func `an earlier release's service keeps its interfaces until its networks change`() {
+    @Test func `a service with ingress first keeps its interfaces until its networks change`() {
         #expect(isIngressLast(after: nil) && isIngressLast(after: spec("a")))
         #expect(!isIngressLast(after: spec("b", "a")))
-        #expect(!isIngressLast(after: nil, at: .volumes))
     }
 }

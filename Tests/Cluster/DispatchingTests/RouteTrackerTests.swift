@@ -169,16 +169,6 @@ import Testing
         #expect(overdue.isEmpty)
     }
 
-    @Test mutating func `an old node gets no request and a fixed delay`() {
-        peers["b"] = .tooOld
-        stop("ta")
-        answer("a")
-        #expect(requests.map(\.node) == ["a"])
-        #expect(!isUnrouted("ta"))
-        pass(DrainSettings.fallbackDelay)
-        #expect(isUnrouted("ta"))
-    }
-
     @Test mutating func `a new leader asks again`() {
         stop("ta")
         answer("a")

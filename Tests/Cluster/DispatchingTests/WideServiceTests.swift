@@ -66,17 +66,6 @@ import Testing
         #expect(received.allSatisfy { $0.changed.isEmpty && $0.endpointChanges.map(\.count) == [2] })
     }
 
-    @Test(arguments: [false, true])
-    mutating func `whole lists go to an older node, and while an older manager may relay them`(isManager: Bool) {
-        var old = Node(id: "m2")
-        old.description.featureLevel = .operations
-        apply([.create(.node(old))])
-        if isManager { managers.append("m2") } else { agent.featureLevel = .operations }
-        open()
-        deliver(replace(0))
-        #expect(isCurrent && received.map(\.changed.count) == [1] && received.flatMap(\.endpointChanges).isEmpty)
-    }
-
     @Test mutating func `a node that is behind skips to the newest state, and confirms nothing before`() {
         open()
         let waiting = (0..<300).flatMap { replace($0) }

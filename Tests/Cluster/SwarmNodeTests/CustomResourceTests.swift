@@ -91,7 +91,7 @@ import Testing
         #expect(node.store.resources[made.id] == made)
         try restartFromSnapshot()
         #expect(node.store.resources(ofKind: Token.kind) == [made])
-        #expect(node.store.featureLevelInUse == .extensions && node.store.usage.resources(ofKind: Token.kind) == usage)
+        #expect(node.store.usage.resources(ofKind: Token.kind) == usage)
     }
 
     @Test func `a full kind leaves room for the others`() throws {

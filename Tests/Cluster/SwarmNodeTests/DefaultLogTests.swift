@@ -45,19 +45,6 @@ import Testing
         #expect(warnings.contains { $0.contains("sends no central logs") } == (name == nil))
     }
 
-    @Test mutating func `the format waits for the last node's upgrade`() throws {
-        var description: NodeDescription = NodeDescription(hostname: "old")
-        description.featureLevel = .mesh
-        try node.demand(
-            .joinSwarm(NodeJoin(nodeID: "n2", role: "worker", description: description, address: "198.18.0.12")))
-        let refusal: String? = try update(TaskDefaults(logDriver: Self.central))
-        #expect(refusal?.contains("syslog-format=swarm needs feature level 17") == true && stored == nil)
-        var spec: ServiceSpec = NodeHarness.spec("web")
-        spec.taskTemplate.logDriver = Self.central
-        let request: ControlRequest = .createService(spec, registryAuth: nil)
-        #expect(request.requiredFeatures(in: node.store).map(\.level) == [.safeguards])
-    }
-
     @Test mutating func `a container's labels do not choose the names in its log`() throws {
         var spec: ServiceSpec = NodeHarness.spec("shop_web")
         spec.labels = [StackLabel.namespace: "shop"]

@@ -28,7 +28,7 @@ import Testing
     @Test mutating func `a network without an IPv6 subnet gets a unique-local one of its own`() throws {
         let subnets: [IPv6Subnet] = try ["a", "b"].map { try #require(try create($0).ipv6Subnet) }
         #expect(subnets.allSatisfy { $0.prefixLength == 64 && $0.address.high >> 56 == 0xfd })
-        #expect(subnets[0] != subnets[1] && node.store.featureLevelInUse == .balancing)
+        #expect(subnets[0] != subnets[1])
     }
 
     @Test mutating func `IPv4 is listed first, and a chosen IPv4 subnet is no larger than the IPv6 one`() throws {

@@ -112,14 +112,6 @@ import Testing
         #expect(swarm.wanted("web").count == 1 && running.map(\.image) == ["v2"])
     }
 
-    @Test mutating func `no standby is made beside a node of an earlier release`() throws {
-        try swarm.changeNode("n2") { $0.description.featureLevel = .automation }
-        try swarm.create("web", 1)
-        swarm.images["v2"] = .assigned
-        try deploy("v2")
-        #expect(swarm.wanted("web").map(\.isStandby) == [false])
-    }
-
     @Test mutating func `a scale-down after a failed pull keeps the tasks that work`() throws {
         try swarm.changeNode("n2") { $0.spec.availability = "pause" }
         try swarm.create("web", 2)

@@ -149,16 +149,4 @@ import Testing
         swarm.principal.role = .viewer
         #expect(throws: SwarmError.self) { try send([alert("b")], to: "s_open") }
     }
-
-    @Test func `the option and every grant of the role need their feature level`() throws {
-        let payloads: [String: PackedValue] = [
-            "token": try PackedValue(["role": "alerter"]), "certificate-role": try PackedValue(["role": "alerter"]),
-            "identity-provider": try PackedValue(["Rules": [["Role": "viewer"], ["Role": "alerter"]]]),
-        ]
-        var requests: [ControlRequest] = payloads.map { .resource(.create(.init(kind: $0, name: "x", payload: $1))) }
-        for labels in [["com.swarmd.api.role": "alerter"], ["com.swarmd.cron.alerts": "true"]] {
-            requests.append(.createService(ServiceSpec(name: "x", labels: labels), registryAuth: nil))
-        }
-        for request in requests { #expect(request.requiredFeatures(in: swarm.store).map(\.level) == [.operations]) }
-    }
 }

@@ -78,15 +78,5 @@ import Testing
         #expect(try swarm.states("a") == [.running, .cancelled, .running])
         try cancel(all: true)
         #expect(try swarm.states("a") == [.cancelled, .cancelled, .cancelled])
-        #expect(swarm.store.featureLevelInUse == .operations)
-    }
-
-    @Test mutating func `an older node prevents a cancellation`() throws {
-        swarm.advance(3600)
-        var node = try #require(swarm.store.nodes["n2"])
-        node.description.featureLevel = .healthProbes
-        swarm.commit([.update(.node(node))])
-        let error = #expect(throws: SwarmError.self) { try cancel() }
-        #expect(error?.code == .failedPrecondition)
     }
 }

@@ -68,9 +68,4 @@ struct PeeringLabelTests {
         #expect(node.running(id).map(\.id) == before)
         #expect(node.running(id).map(\.options.export) == [["east"]])
     }
-
-    @Test func `a peer in an allow list needs the level of peering`() {
-        #expect(Self.spec("allow.from", "web@east").requiredFeatures(replacing: nil).map(\.level) == [.automation])
-        #expect(Self.spec("allow.from", "web").requiredFeatures(replacing: nil).map(\.level) == [.security])
-    }
 }

@@ -160,7 +160,7 @@ struct PlacementSwarm {
 
     func moves(_ state: String) -> Int { events.count { $0["state"] == state } }
 
-    private mutating func commit(_ actions: [StoreAction]) {
+    mutating func commit(_ actions: [StoreAction]) {
         let result = store.apply(Transaction(actions: actions, time: time), at: store.index + 1)
         #expect(result.rejected.isEmpty)
         events += result.changes.compactMap { SwarmEvent(moveIn: $0, at: time) { $0 }?.attributes }

@@ -52,7 +52,7 @@ struct QuarantineTests {
         try quarantine(task)
         #expect(node.networking.policy.quarantined == [container] && backendCount == 2 && isRunning)
         #expect(node.names.scopes[container] == ResolverScope(networks: [], forwardsUpstream: false))
-        #expect(node.store.featureLevelInUse == .security && node.running(service).count == 3)
+        #expect(node.running(service).count == 3)
         try release(task)
         #expect(node.networking.policy.isEmpty && backendCount == 3 && isRunning)
         #expect(node.names.scopes[container]?.forwardsUpstream == true)

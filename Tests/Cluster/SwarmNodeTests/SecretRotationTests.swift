@@ -34,7 +34,6 @@ import Testing
         #expect(web.values == ["b", "b"] && web.state == "completed")
         #expect(web.service.spec == before.spec && web.service.previousSpec == before.previousSpec)
         #expect(try web.secret.spec.labels == shop)
-        #expect(web.node.store.featureLevelInUse == .operations)
         let tasks: [ObjectID] = web.wanted.map(\.id)
         try web.rotate(to: b)
         #expect(web.wanted.map(\.id) == tasks)

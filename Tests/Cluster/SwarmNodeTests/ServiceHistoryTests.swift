@@ -21,7 +21,6 @@ import Testing
         #expect(history.map(\.number) == [1, 2])
         #expect(history.map(\.changedFields) == [nil, ["TaskTemplate.ContainerSpec.Image"]])
         #expect(history.first?.createdAt == web.service.createdAt)
-        #expect(web.node.store.featureLevelInUse == .base)
     }
 
     @Test func `a rollback to a revision restores it at the present scale, with its credential`() throws {

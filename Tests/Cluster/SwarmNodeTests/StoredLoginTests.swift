@@ -36,10 +36,13 @@ import Testing
         #expect(images.sorted() == ["a.example/app", "a.example/other"])
     }
 
-    @Test func `a login that an earlier release stored belongs to the image that it has`() {
+    @Test func `a stored login without a server belongs to the image that it has`() throws {
         let service = Service(
             id: "s", spec: NodeHarness.spec("app", image: "team/app"), registryAuth: login(server: ""))
-        #expect(service.withBoundLogins.registryAuth.flatMap(LoginScope.server) == "docker.io")
+        var swarm = PlacementSwarm(nodes: 0)
+        swarm.commit([.create(.service(service))])
+        swarm.commit(StoreMigration(swarm.store).actions())
+        #expect(try swarm.service("app").registryAuth.flatMap(LoginScope.server) == "docker.io")
         #expect(LoginScope.login(login(server: "https://index.docker.io/v1/"), for: service.spec) != nil)
     }
 }

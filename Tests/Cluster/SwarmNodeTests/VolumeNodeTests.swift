@@ -34,9 +34,7 @@ import Testing
         #expect(swarm.counts("db") == [0, 1])
     }
 
-    @Test(arguments: [FeatureLevel.automation, .newest])
-    mutating func `an update waits for the room that its old task holds`(level: FeatureLevel) throws {
-        try swarm.changeNode("n1") { $0.description.featureLevel = level }
+    @Test mutating func `an update waits for the room that its old task holds`() throws {
         try swarm.update("db") { $0.taskTemplate.containerSpec?.image = "v2" }
         #expect(try swarm.counts("db") == [0, 1] && task.image == "v2")
     }

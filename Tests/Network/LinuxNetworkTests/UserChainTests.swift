@@ -12,11 +12,17 @@ import Testing
 @Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct UserChainTests {
     private static let ban = "-I DOCKER-USER -s 198.18.0.200 -p tcp -m conntrack --ctorigdstport 8080 -j REJECT"
 
+    /// The migration leaves this on a node that has never looked at its tables.
+    private func holdAllTables(of node: TestNode) {
+        let tables = FilterTable.allCases.map(\.rawValue).joined(separator: " ")
+        shell("printf '%s\\n' \(tables) >\(node.directory)/docker-user-held")
+    }
+
     /// One run of a daemon whose data directory is the node's.
     private func run(on node: TestNode, _ body: (KernelNetwork) async throws -> Void) async throws {
         var configuration = KernelNetwork.Configuration(
             runDirectory: node.directory, hostNamespace: "/run/netns/\(node.name)h")
-        configuration.userChainHold = UserChainHold(dataDirectory: node.directory, runDirectory: node.directory)
+        configuration.userChainHold = UserChainHold(dataDirectory: node.directory)
         let network = KernelNetwork(configuration: configuration, logger: Logger(label: "test"))
         try await network.start()
         #expect(await network.apply(.example()) == NetworkReport())
@@ -62,7 +68,7 @@ import Testing
     {
         let node = TestNode()
         defer { node.stop() }
-        shell("touch \(node.directory)/format-version; mkdir \(node.directory)/network")
+        holdAllTables(of: node)
         let load = "sh -c '\(program) -w -N DOCKER-USER; \(program) -w \(Self.ban)'"
         _ = node.host(load)
         try await run(on: node) { _ in #expect(answers(node) && jumps(node, "ip6tables-nft") == 1) }
@@ -79,6 +85,20 @@ import Testing
             _ = await network.repair()
         }
         _ = node.host("\(program) -w -F FORWARD")
+        try await run(on: node) { _ in #expect(!answers(node)) }
+    }
+
+    @Test func `held rules are reported, and get their effect for good with the release`() async throws {
+        let node = TestNode()
+        defer { node.stop() }
+        holdAllTables(of: node)
+        _ = node.host("sh -c 'iptables-nft -w -N DOCKER-USER; iptables-nft -w \(Self.ban)'")
+        try await run(on: node) { network in
+            #expect(await network.heldUserChains == ["iptables-nft"] && answers(node))
+            await network.releaseUserChains()
+            #expect(await !network.holdsUserChains && !answers(node))
+        }
+        _ = node.host("iptables-nft -w -F FORWARD")
         try await run(on: node) { _ in #expect(!answers(node)) }
     }
 

@@ -110,7 +110,7 @@ import Testing
             let host = cluster.hosts[1]
             var file = try await backup(of: cluster.hosts[0])
             var store = try PackedObjectCodec().decodeImage(file.snapshot).store
-            let use = try #require(try store.recordingUse(of: FeatureLevel(rawValue: 999)))
+            let use = try #require(try store.recording(FeatureUse(level: FeatureLevel(rawValue: 999))))
             _ = store.apply(Transaction(actions: [use], time: cluster.clock.timestamp()), at: store.index + 1)
             file.snapshot = PackedObjectCodec().encode(store)
             let refusal = await #expect(throws: SwarmError.self) { try await restore(file, on: host) }

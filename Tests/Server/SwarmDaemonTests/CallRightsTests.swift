@@ -27,6 +27,7 @@ struct CallRightsTests {
     private static let forStoredNodes: Set = [
         "access.table", "ca.renew", "gossip.keys", "images.check", "images.policies", "node.announce",
         "peering.directory", "task.file", "identity.issue", "volumes.named", "volumes.report", "edge.table",
+        "swarm.level",
     ]
     private static let forManagers = Set(
         ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list", "task.logs.search", "nodes.logs.list"]

@@ -1,9 +1,6 @@
 import SwarmCore
 
 /// The settings by which a proxy passes what servers commonly accept, and explains what it refuses.
-///
-/// Proxies of release 0.4 lack them. They are applied to a finished configuration, so that ``ProxyRetention`` can tell
-/// whether a deployed one differs in nothing else.
 struct EnvoyAdditions {
     /// Envoy would hold log lines back for 10 s, and call `allow_custom_methods` unfinished at every start.
     static let arguments: [String] = ["--file-flush-interval-msec", "500", "--component-log-level", "misc:error"]

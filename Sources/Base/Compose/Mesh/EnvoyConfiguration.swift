@@ -1,8 +1,7 @@
 import SwarmCore
 import SwarmModel
 
-/// The configuration of one service's proxy. Any change to its text restarts deployed proxies at their next deployment,
-/// so a new setting belongs in ``EnvoyAdditions``.
+/// The configuration of one service's proxy. Any change to its text restarts deployed proxies at their next deployment.
 struct EnvoyConfiguration {
     let member: MeshStack.Member
     let stack: String

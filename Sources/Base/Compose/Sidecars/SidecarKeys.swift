@@ -51,7 +51,7 @@ struct SidecarKeys {
         partners.keys.sorted().filter { services[$0]?.option("sidecar.of") != nil }.flatMap(obstacles)
     }
 
-    /// For those that only have `network_mode`, which earlier releases ignored.
+    /// For those that only have `network_mode`.
     var warnings: [Diagnostic] {
         partners.keys.sorted().filter { services[$0]?.option("sidecar.of") == nil }.compactMap { key in
             obstacles(to: key).first.map { warning(for: key, $0) }
@@ -61,8 +61,8 @@ struct SidecarKeys {
     func warning(for key: String, _ obstacle: Diagnostic) -> Diagnostic {
         Diagnostic(
             .notASidecar, at: services[key]?["network_mode"]?.position, path: "services.\(key).network_mode",
-            "cannot be applied, because \(obstacle.message). A new service is refused. A deployed one keeps its own "
-                + "network until you correct that and deploy once with --apply-all-keys")
+            "cannot be applied, because \(obstacle.message). The service is refused, unless it is deployed "
+                + "already and the swarm is below feature level 18")
     }
 
     func error(for key: String, _ message: String) -> Diagnostic {

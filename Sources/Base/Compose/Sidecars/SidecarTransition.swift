@@ -6,12 +6,11 @@ enum SidecarTransition {
         specs.services.compactMap { service in
             guard let obstacle = service.sidecarObstacle else { return nil }
             let name: String = service.spec.name
-            guard let old = state.services.first(where: { $0.spec.name == name }) else {
-                return service.mustJoinNetwork
-                    ? "\(obstacle). \(name) would start outside the network that its network_mode names" : nil
+            if state.services.contains(where: { $0.spec.name == name && $0.spec.isSidecar }) {
+                return "\(obstacle). \(name) is deployed as a sidecar; to end that, remove network_mode"
             }
-            return old.spec.isSidecar
-                ? "\(obstacle). \(name) is deployed as a sidecar; to end that, remove network_mode" : nil
+            return service.mustJoinNetwork
+                ? "\(obstacle). \(name) would start outside the network that its network_mode names" : nil
         }
     }
 

@@ -3,7 +3,7 @@ import SwarmModel
 
 /// Reads a service's keys that become an ``AddedSetting``.
 ///
-/// A value that cannot be applied gives a warning and no error, because earlier releases deployed the file.
+/// A value that cannot be applied gives a warning and no error, because Docker deploys the file.
 struct AddedKeys {
     private(set) var settings: [AddedSetting] = []
     private(set) var warnings: [Diagnostic] = []

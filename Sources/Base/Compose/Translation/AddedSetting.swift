@@ -1,9 +1,9 @@
 import SwarmCore
 package import SwarmModel
 
-/// What a key of a stack file sets that Docker, and swarmd up to 0.3, ignore.
+/// What a key of a stack file sets that Docker ignores.
 ///
-/// A deployed service may depend on the key being ignored, so it gets such a setting only on request.
+/// A deployed service may depend on the key being ignored. Below feature level 18, it gets such a setting only on request.
 struct AddedSetting: Sendable, Equatable {
     enum Change: Sendable, Equatable {
         case option(String, value: String)
@@ -12,7 +12,6 @@ struct AddedSetting: Sendable, Equatable {
         case cpuLimit(Int64)
         case noNetwork
         case sidecar(of: String)
-        /// Release 0.4 made a sidecar that its partner depends on.
         case independence(of: String)
         case recursion(target: String?, mode: String)
         case volumeLabels(target: String?, [String: String])
@@ -107,6 +106,18 @@ struct AddedSetting: Sendable, Equatable {
         }
     }
 
+    fileprivate func announcement(for service: String) -> Diagnostic? {
+        let effect: String
+        switch change {
+        case .address(let item): effect = "from now on, the port of \(service) is open only as \(item)"
+        case .noNetwork: effect = "from now on, \(service) has no network"
+        case .sidecar(let partner): effect = "from now on, the traffic of \(service) passes through \(partner)"
+        case .noNewPrivileges: effect = "from now on, the programs of \(service) cannot gain privileges"
+        case .option, .cpuLimit, .independence, .recursion, .volumeLabels: return nil
+        }
+        return Diagnostic(.newRestriction, at: position, path: path, subject: effect, effect)
+    }
+
     fileprivate func warning(for service: String) -> Diagnostic {
         var (effect, other): (String, String) = ("is not applied", "")
         if case .option(let key, _) = change { other = ", or set \(key) in x-swarmd" }
@@ -132,15 +143,23 @@ struct AddedSetting: Sendable, Equatable {
 }
 
 extension StackSpecs {
-    package var hasAddedSettings: Bool { services.contains { !$0.added.isEmpty } }
+    package var hasAddedSettings: Bool { services.contains { !$0.added.isEmpty || $0.mustJoinNetwork } }
+
+    /// Names the settings that begin to restrict a deployed service, because its file may be unchanged.
+    package func newRestrictions(of deployed: [ServiceSpec]) -> [Diagnostic] {
+        services.flatMap { service in
+            guard let old = deployed.first(where: { $0.name == service.spec.name }) else { return [Diagnostic]() }
+            return service.added.filter { !$0.isAdopted(by: old) }.compactMap { $0.announcement(for: old.name) }
+        }
+    }
 
     /// Takes back the settings that would change how a deployed service behaves, and returns a warning for each.
     package mutating func keepBehavior(of deployed: [ServiceSpec]) -> [Diagnostic] {
         var warnings: [Diagnostic] = []
         for (index, service) in services.enumerated() {
-            guard var spec = service.specWithoutAdded, let old = deployed.first(where: { $0.name == spec.name }) else {
-                continue
-            }
+            guard let old = deployed.first(where: { $0.name == service.spec.name }) else { continue }
+            services[index].mustJoinNetwork = false
+            guard var spec = service.specWithoutAdded else { continue }
             for setting in service.added {
                 if setting.isAdopted(by: old) {
                     setting.apply(to: &spec)

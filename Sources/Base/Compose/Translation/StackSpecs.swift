@@ -39,7 +39,7 @@ package struct StackService: Sendable, Equatable {
     var specWithoutAdded: ServiceSpec?
     /// Why its `network_mode` does not make it a sidecar.
     var sidecarObstacle: Diagnostic?
-    /// Whether that obstacle keeps it from being created. With `--strict` the key is ignored, as in Docker.
+    /// Whether that obstacle keeps it from being deployed. With `--strict` the key is ignored, as in Docker.
     var mustJoinNetwork: Bool = false
 
     /// What must be so of another service before this one starts.

@@ -35,7 +35,7 @@ package enum WarningKind: Sendable, Hashable {
     case notApplied(String, Harm)
 
     // Relations between services
-    case unknownDependency, dependencyCycle, sidecarOrder, notASidecar
+    case unknownDependency, dependencyCycle, sidecarOrder, notASidecar, newRestriction
     case meshBypass, meshUnknownCaller, meshUnreachableRoute, meshRefusedHost, meshOutsideCaller
 
     /// A line of Docker's client. Scripts may match it, so each is printed as it is.
@@ -47,7 +47,8 @@ package enum WarningKind: Sendable, Hashable {
         switch self {
         case .ignoredKey(_, let harm), .notApplied(_, let harm): harm
         case .misspeltOptionKey, .misspeltOptionLabel, .misplacedOptionKey, .misplacedOptionLabel,
-            .optionsUnderStrict, .overriddenProjectName(isUsed: true), .meshBypass, .notASidecar, .decimalMode:
+            .optionsUnderStrict, .overriddenProjectName(isUsed: true), .meshBypass, .notASidecar, .decimalMode,
+            .newRestriction:
             .unprotected
         case .unsetVariable, .unsetVariableInFile, .skippedVariableLine, .textAfterQuote, .unreadVariableFile,
             .literalQuotes, .dotenvGrammar, .emptyVariable, .unbalancedBrace, .dockerInterpolatesDifferently,

@@ -4,61 +4,46 @@ package struct FeatureLevel: RawRepresentable, Sendable, Hashable, Comparable, C
 
     package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-    /// Releases that report no level.
-    package static let base = FeatureLevel(rawValue: 1)
-    /// Custom resources, and the labels `com.swarmd.container.*` and `com.swarmd.restart.max-delay`.
-    package static let extensions = FeatureLevel(rawValue: 2)
-    /// Acknowledged drains, readiness, canaries, balancing policies, outside endpoints and dual-stack networks.
-    package static let balancing = FeatureLevel(rawValue: 3)
-    /// Tokens, admission policies, network policy, quarantine and encrypted overlays.
-    package static let security = FeatureLevel(rawValue: 4)
-    /// Scheduled jobs, autoscaling, rebalancing, placement options, image builds and peers.
-    package static let automation = FeatureLevel(rawValue: 5)
-    /// `com.swarmd.reschedule.after`, and stop-first updates that prepare the new task first.
-    package static let resilience = FeatureLevel(rawValue: 6)
-    /// Tracked volumes, their moves and their backups.
-    package static let volumes = FeatureLevel(rawValue: 7)
-    /// `com.swarmd.container.runtime`, and reserved CDI devices.
-    package static let devices = FeatureLevel(rawValue: 8)
-    /// The redundant edge, owners of shared names, and signing in with OpenID Connect.
-    package static let teams = FeatureLevel(rawValue: 9)
-    /// `com.swarmd.health.http` and `com.swarmd.health.tcp`.
-    package static let healthProbes = FeatureLevel(rawValue: 10)
-    /// Searching logs on their nodes, rotating secrets, runs that alerts start, and cancelling runs.
-    package static let operations = FeatureLevel(rawValue: 11)
-    /// The options about listening ports, and addresses for single published ports.
-    package static let reachability = FeatureLevel(rawValue: 12)
-    /// Verifying backups, pinned snapshots, backups without staging, and restoring a whole stack.
-    package static let verification = FeatureLevel(rawValue: 13)
-    /// Traffic that follows a primary, fencing, and restoring a lost volume automatically.
-    package static let failover = FeatureLevel(rawValue: 14)
-    /// Egress lists, secrets as variables, priorities, weights and one-off commands.
-    package static let sharing = FeatureLevel(rawValue: 15)
-    /// Sidecars, identities of services, scraping by label, and a share of connections for a peer.
-    package static let mesh = FeatureLevel(rawValue: 16)
-    /// `com.swarmd.disruption.max`, `volume.single-writer` and `volume.wait-for`, and target ports for each version.
-    package static let safeguards = FeatureLevel(rawValue: 17)
-    /// The level of this build.
-    package static let newest = safeguards
+    /// The level of release 0.5, which is the lowest that a node of the swarm may have.
+    package static let floor = FeatureLevel(rawValue: 17)
+    /// The level of this build. At this level, no service or node is exempt from a default.
+    package static let newest = FeatureLevel(rawValue: 18)
+    /// The level of a node that reports none.
+    package static let unreported = FeatureLevel(rawValue: 1)
+
+    /// What to do about a node below the ``floor``.
+    package static let wayForward: String =
+        "upgrade it to release 0.5 first, or stop all nodes and start this release on their data"
 
     package static func < (left: FeatureLevel, right: FeatureLevel) -> Bool { left.rawValue < right.rawValue }
 
     package var description: String { String(rawValue) }
 }
 
-/// Something that a request uses, and the level that it needs.
-package struct Feature: Sendable, Equatable {
-    /// As errors name it: `the label com.swarmd.container.privileged`.
-    package var name: String
-    package var level: FeatureLevel
-
-    package init(_ name: String, level: FeatureLevel) { (self.name, self.level) = (name, level) }
-}
-
 extension NodeDescription {
+    private static let heldUserChainsLabel: String = "com.swarmd.docker-user-held"
+
     /// The level that the node's daemon supports.
     package var featureLevel: FeatureLevel {
-        get { reportedFeatureLevel ?? .base }
-        set { reportedFeatureLevel = newValue == .base ? nil : newValue }
+        get { reportedFeatureLevel ?? .unreported }
+        set { reportedFeatureLevel = newValue == .unreported ? nil : newValue }
+    }
+
+    /// False until an upgraded daemon has described its node. Heartbeats report its level earlier than that.
+    package var isOfNewestLevel: Bool {
+        let release: [Int] = engine.engineVersion?.split(separator: ".").prefix(2).compactMap { Int($0) } ?? []
+        return featureLevel >= .newest && (release.count < 2 || !release.lexicographicallyPrecedes([0, 6]))
+    }
+
+    /// The programs, such as `iptables-nft`, whose rules in `DOCKER-USER` get their effect only at the newest level.
+    ///
+    /// They travel in an engine label, because a manager of release 0.5 would refuse a new field.
+    package var heldUserChains: [String] {
+        get { engine.labels?[Self.heldUserChainsLabel]?.split(separator: ",").map(String.init) ?? [] }
+        set {
+            var labels: [String: String] = engine.labels ?? [:]
+            labels[Self.heldUserChainsLabel] = newValue.isEmpty ? nil : newValue.joined(separator: ",")
+            engine.labels = labels.isEmpty ? nil : labels
+        }
     }
 }

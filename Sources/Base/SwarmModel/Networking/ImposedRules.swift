@@ -1,6 +1,9 @@
 package import SwarmCore
 
 /// The rules of a service that are not in its spec. The leader keeps them current, also in the live tasks.
+///
+/// Nodes of release 0.5 exempt a service that lacks ``closesIngress`` or ``checksCallers``. From feature level 18 on,
+/// every service that they concern has them.
 package struct ImposedRules: Sendable, Hashable, Codable {
     /// The kind of the resources that they come from.
     package static let policyKind: String = "stack-policy"
@@ -9,9 +12,9 @@ package struct ImposedRules: Sendable, Hashable, Codable {
     package var allowFrom: String?
     /// The stack's egress list, which applies beside the service's own.
     package var allowTo: String?
-    /// True if `ingress` gives no egress to a task whose own networks are all internal. Earlier services rely on that.
+    /// True if `ingress` gives no egress to a task whose own networks are all internal.
     package var closesIngress: Bool?
-    /// True if its `failover` checks every caller's egress lists. Earlier services rely on an unchecked one.
+    /// True if its `failover` checks every caller's egress lists.
     package var checksCallers: Bool?
     /// True if its egress lists apply also to a `failover` without ``checksCallers``.
     package var limitsFailover: Bool?

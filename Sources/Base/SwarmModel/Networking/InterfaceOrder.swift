@@ -4,13 +4,13 @@ extension Service {
         ingressFirstNetworks.map { ![$0, []].contains(spec.networksBesideIngress) } ?? false
     }
 
-    /// A service of an earlier release may rely on its interfaces' names, so it changes over only with an update that
-    /// renumbers them anyway, and back with a rollback.
-    package mutating func chooseInterfaceOrder(after old: ServiceSpec?, at level: @autoclosure () -> FeatureLevel) {
+    /// Whether its tasks have `ingress` before other networks. The newest feature level ends that.
+    package var isIngressFirst: Bool { !isIngressLast && !spec.networksBesideIngress.isEmpty }
+
+    /// Puts `ingress` last for a new service, and with an update that renumbers the interfaces anyway.
+    package mutating func chooseInterfaceOrder(after old: ServiceSpec?) {
         let former: [String] = old?.networksBesideIngress ?? []
-        if ingressFirstNetworks == nil, spec.networksBesideIngress != former, level() >= .verification {
-            ingressFirstNetworks = former
-        }
+        if ingressFirstNetworks == nil, spec.networksBesideIngress != former { ingressFirstNetworks = former }
     }
 }
 

@@ -7,13 +7,13 @@ package struct ServiceOption<Value: Sendable & Equatable>: OptionDeclaration {
     private let defaultValue: Value
 
     init(
-        _ key: String, _ type: OptionType<Value>, default defaultValue: Value, since level: FeatureLevel,
+        _ key: String, _ type: OptionType<Value>, default defaultValue: Value,
         scope: OptionScope, replacesTasks: Bool = false, help: String
     ) {
         (self.type, self.defaultValue) = (type, defaultValue)
         row = OptionRow(
             key: key, label: ServiceOptionTable.prefix + key, syntax: type.syntax,
-            defaultText: type.format(defaultValue), help: help, level: level, scope: scope,
+            defaultText: type.format(defaultValue), help: help, scope: scope,
             replacesTasks: replacesTasks,
             validate: { text throws(SwarmError) in _ = try type.parse(text) },
             areEquivalent: { type.value(of: $0, default: defaultValue) == type.value(of: $1, default: defaultValue) })
@@ -46,8 +46,6 @@ package struct OptionRow: Sendable {
     /// Empty if the default is to have none.
     package let defaultText: String
     package let help: String
-    /// The level that every node must have before the option can be set.
-    package let level: FeatureLevel
     package let scope: OptionScope
     /// Whether a change starts a rolling update. Other changes reach the running tasks.
     package let replacesTasks: Bool

@@ -1,7 +1,7 @@
 /// A status whose text has a code beside it.
 ///
-/// A leader of an earlier release changes the text and keeps the fields that it does not know. So the code is stored
-/// with a digest of its text, and counts only while that matches. Clients get the code without the digest.
+/// A changed text must not keep the code of the former one. So the code is stored with a digest of its text, and counts
+/// only while that matches. Clients get the code without the digest.
 package protocol ReasonedStatus {
     var storedReason: StatusReason? { get set }
     var reasonDigest: UInt32? { get set }

@@ -1,4 +1,4 @@
-/// Finds the reason of a status that has only text: that of release 0.3 or earlier, of Docker, or of runc.
+/// Finds the reason of a status that has only text, such as one of Docker or of runc.
 ///
 /// This is the only place that reads those texts. They are fixed, so a reworded message needs no change here.
 package enum StatusText {
@@ -52,10 +52,5 @@ package enum StatusText {
         if text.hasPrefix("update completed: ") { return .missedDeadline }
         let rest: Substring = text.drop { $0 != " " }
         return rest.hasPrefix(" is waiting for a free IP address") ? .noAddress : nil
-    }
-
-    /// Whether the finding `sticky-node` of release 0.3, which has no `NodeID`, is about this node.
-    package static func isStickyWait(_ message: String, forNode name: String) -> Bool {
-        message.contains("for node \(name),")
     }
 }

@@ -43,13 +43,3 @@ package enum LoginScope {
         return hubNames.contains(host) ? ImageReference.defaultDomain : host
     }
 }
-
-extension Service {
-    /// Earlier releases stored logins without a server. They must get one before they meet another image.
-    package var withBoundLogins: Service {
-        var service: Service = self
-        service.registryAuth = LoginScope.bind(registryAuth, to: spec)
-        service.previousRegistryAuth = LoginScope.bind(previousRegistryAuth, to: previousSpec)
-        return service
-    }
-}

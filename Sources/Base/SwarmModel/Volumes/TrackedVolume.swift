@@ -81,7 +81,7 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     /// The latest attempts, oldest first.
     package var backups: [BackupResult] = []
     package var lastGoodBackup: BackupResult?
-    /// Release 0.3's one time for all schedules. It applies to a series that has none of its own.
+    /// One time for all schedules. Only the migration reads it, and moves it into the series.
     package var scheduledAt: Timestamp?
     /// The one that was changed last comes last.
     package var series: [SeriesState]?

@@ -66,6 +66,6 @@ package enum VolumeWait: String, Sendable, Codable {
 }
 
 extension Cluster {
-    /// A swarm that an earlier release created keeps failing over until its admin decides otherwise.
+    /// A swarm without the setting fails over, until feature level 18 sets it to `wait`.
     package var lossPolicy: VolumeLossPolicy { volumeOnLoss ?? .startEmpty }
 }

@@ -52,7 +52,9 @@ struct SwarmUpgrade: Sendable {
             let open: [Node] = current.filter { remaining.contains($0.id) }
             guard let node = UpgradeOrder.next(of: open, unfinished: unfinished) else {
                 let count: Int = current.count { UpgradeOrder.version(of: $0) == package.version }
-                return invocation.console.print("\(count) of \(current.count) nodes run \(package.version).")
+                invocation.console.print("\(count) of \(current.count) nodes run \(package.version).")
+                (try? await SwarmLevel.read(from: client))?.warn(on: invocation.console)
+                return
             }
             remaining.remove(node.id)
             do { try await connect(to: node) { try await upgrade(node, on: $0, unlockKey: unlockKey) } } catch {

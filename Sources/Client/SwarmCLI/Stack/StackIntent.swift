@@ -26,7 +26,7 @@ struct StackIntent {
             default: "\"always\""),
         Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
         Flag("prune", .bool, "Remove objects that are no longer in the stack files"),
-        Flag("apply-all-keys", .bool, "Apply newer keys and mesh settings also to services deployed without them"),
+        Flag("apply-all-keys", .bool, "Below feature level 18, apply all keys also to services deployed without them"),
         StackBuilds.flag,
     ]
 
@@ -43,9 +43,6 @@ struct StackIntent {
         var specs: StackSpecs = source.specs
         try await StackBuilds.run(source.builds, for: &specs, invocation)
         let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
-        if !invocation.isOn("apply-all-keys"), let warning = ProxyRetention.apply(to: &specs, over: snapshot.state) {
-            invocation.console.complain(warning)
-        }
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)

@@ -73,9 +73,13 @@ enum StackSource {
         }
         warnings += specs.warnings
         try await StackIntent.requireManager(invocation)
+        let swarm: SwarmLevel? = try await SwarmLevel.read(from: invocation.client)
+        swarm?.warn(on: invocation.console)
         if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
             let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
-            warnings += specs.keepBehavior(of: try await invocation.client.services(filters: [label]).map(\.spec))
+            let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
+            let appliesAll: Bool = swarm?.level ?? .floor >= .newest
+            warnings += appliesAll ? specs.newRestrictions(of: deployed) : specs.keepBehavior(of: deployed)
         }
         return Translated(project: project, name: name, specs: specs, builds: builds)
     }

@@ -51,8 +51,6 @@ package struct DispatchRound: Sendable {
             request.acknowledge(in: &session)
             streams.sessions[node] = session
         }
-        let levels = members.managers.compactMap { store.nodes[$0]?.description.featureLevel }
-        streams.sentEndpoints.isRelayable = levels.allSatisfy { $0 >= EndpointChanges.level }
         let former: AssignmentStreams.Members = exchange(&streams.members, with: members)
         sendChanges(toAll: former.managers != members.managers || former.removed != members.removed)
         if former.nodes != members.nodes { sendNodes(since: former.nodes) }
@@ -193,7 +191,7 @@ package struct DispatchRound: Sendable {
         // One question, one session: whichever copy comes first opens it, and the others change nothing. Not so when
         // one is only the first part, which ends elsewhere each time.
         if let asked, asked.isCurrent, !session.hasMore { session = asked }
-        session.isIncremental = opening.level >= EndpointChanges.level && node != claim.nodeID
+        session.isIncremental = node != claim.nodeID
         session.answeredBy = now + transferTime(of: delta)
         session.arrivesBy = max(session.arrivesBy, session.answeredBy + configuration.updatePatience)
         // The session of a first part has to last until the node, however far it is, can ask for the next.

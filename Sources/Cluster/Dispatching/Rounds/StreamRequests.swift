@@ -7,7 +7,6 @@ struct StreamRequests: Sendable {
     struct Opening: Sendable {
         var attempt: UInt64
         var held: [AssignmentKey: UInt64]
-        var level: FeatureLevel
         var receivedAt: Instant
     }
 

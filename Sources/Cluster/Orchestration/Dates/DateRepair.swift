@@ -121,6 +121,6 @@ extension TrackedVolume {
         if let date = lastVerification?.time { lastVerification?.time = map(date) }
         if let date = failedVerification?.time { failedVerification?.time = map(date) }
         if let date = moveFailure?.time { moveFailure?.time = map(date) }
-        (primarySince, scheduledAt) = (primarySince.map(map), scheduledAt.map(map))
+        primarySince = primarySince.map(map)
     }
 }

@@ -99,8 +99,8 @@ extension Workspace {
         if outcome != .completed, task.isLive { requestStop(task, for: .superseded) }
     }
 
-    /// Makes a replacement of two tasks that share a slot without one: after a canary's promotion, or after a leader
-    /// of an earlier release. Returns the new task.
+    /// Makes a replacement of two tasks that share a slot without one: as after a canary's promotion.
+    /// Returns the new task.
     private mutating func adoptReplacement(in slot: Slot, of service: Service) -> SwarmTask? {
         let staying: [SwarmTask] = slot.live.filter { $0.evictionDeadline == nil }
         guard

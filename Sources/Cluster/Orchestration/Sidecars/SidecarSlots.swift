@@ -68,7 +68,6 @@ extension Workspace {
 
     /// Tells the service's tasks which sidecars they have. Returns false if the rest must wait for the next plan.
     mutating func refreshSidecarNeeds(of service: Service) -> Bool {
-        guard store.featureLevelInUse >= .mesh else { return true }
         let all: [SidecarNeed] = store.sidecarNeeds(of: service) ?? []
         var changed: [SwarmTask] = []
         for task in awakeSlots(of: service).tasks {

@@ -35,12 +35,6 @@ package enum BackupPacing {
         var operation: VolumeOperation = new
         operation.backup?.extras = extras.isEmpty ? nil : extras
         draft.begin(operation)
-        // An older node would count every backup, so it removes nothing.
-        guard !extras.isEmpty, draft.store.nodes[new.node]?.description.featureLevel ?? .base < .safeguards,
-            var stored = draft.store.volumes.operation(id: new.id)
-        else { return }
-        for (index, name) in stored.names.enumerated() where extras[name] != nil { stored.volumes[index].keep = nil }
-        draft.put(stored)
     }
 
     /// Notes that a request creates, changes or removes a service. An operator confirms the schedule that it sets.
@@ -57,7 +51,6 @@ package enum BackupPacing {
                     schedule(of: state.series, in: old), schedule(of: state.series, in: new)
                 )
                 guard former != asked, state.hasBackups else { continue }
-                // An earlier release has recorded no pace.
                 var pace: BackupPace = state.pace ?? BackupPace()
                 (pace.schedule, pace.countedAt) = (
                     pace.schedule ?? former, pace.countedAt ?? state.scheduledAt ?? record.lastGoodBackup?.startedAt

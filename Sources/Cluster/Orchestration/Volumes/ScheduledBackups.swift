@@ -32,10 +32,9 @@ extension Workspace {
             run(service.spec.options.backupVerify, \.verificationScheduledAt, of: series, on: name) {
                 $0.startVerification(of: $1, service, slot: slot, at: target)
             }
-            run(
-                service.spec.options.backupSchedule, \.scheduledAt, of: series, on: name,
-                fallback: store.volumes[name]?.scheduledAt
-            ) { $0.startBackup(of: $1, VolumeBackupSettings(target: target, service: service, isScheduled: true)) }
+            run(service.spec.options.backupSchedule, \.scheduledAt, of: series, on: name) {
+                $0.startBackup(of: $1, VolumeBackupSettings(target: target, service: service, isScheduled: true))
+            }
         }
         return true
     }
@@ -96,10 +95,10 @@ extension Workspace {
     /// Calls `start` if the schedule is due. That returns false if it has to wait.
     private mutating func run(
         _ text: String?, _ time: WritableKeyPath<SeriesState, Timestamp?>, of series: BackupSeries, on name: String,
-        fallback: Timestamp? = nil, start: (inout Workspace, TrackedVolume) -> Bool
+        start: (inout Workspace, TrackedVolume) -> Bool
     ) {
         guard let text, let schedule = try? Schedule(text), let volume = store.volumes[name] else { return }
-        if let last = volume[series][keyPath: time] ?? fallback, last <= now {
+        if let last = volume[series][keyPath: time], last <= now {
             guard let due = schedule.next(after: last) else { return }
             guard due <= now else { return revisit(at: due) }
             guard store.volumes.survey == nil, start(&self, volume) else { return awaitsOtherService = true }

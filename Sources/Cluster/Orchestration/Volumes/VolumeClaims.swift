@@ -9,7 +9,7 @@ extension Workspace {
     mutating func reconcileVolumes(of service: Service) -> Bool {
         let hasMounts: Bool = !store.volumes.mounts(of: service.id).isEmpty
         var tasks: [SwarmTask] = awakeSlots(of: service).tasks.filter { hasMounts || $0.volumeClaims != nil }
-        guard hasMounts || !tasks.isEmpty, !service.spec.isGlobal, store.tracksVolumes else { return true }
+        guard hasMounts || !tasks.isEmpty, !service.spec.isGlobal else { return true }
         tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         for task in tasks {
             guard !draft.isFull else { return false }

@@ -33,7 +33,7 @@ struct TaskVolumes {
         let names: [String] =
             parent == nil
             ? store.trackedVolumes(of: own, slot: slot, in: task.spec) : store.trackedVolumes(ofCommand: own)
-        guard let first = names.first, store.tracksVolumes else { return nil }
+        guard let first = names.first else { return nil }
         (self.task, self.service, self.names, subject) = (task, parent ?? own, names, first)
         rule = findRule(in: store)
         if parent != nil { rule = ruleForCommand(in: store) }

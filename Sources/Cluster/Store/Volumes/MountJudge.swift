@@ -109,8 +109,6 @@ package struct MountJudge {
                 &verdict,
                 "has its data on \(record.hostname), and this service gets its own node's volume of that name, which "
                     + "the swarm does not track. Rename it, or change the constraints")
-        } else if !store.tracksVolumes {
-            verdict.fateReason = "not all nodes run a release that tracks volumes"
         } else if !store.follows(service, volume: name) {
             verdict.fateReason = "the name is another stack's"
         } else if !isTracked {

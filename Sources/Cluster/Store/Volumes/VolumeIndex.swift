@@ -178,9 +178,6 @@ extension Service {
 }
 
 extension ObjectStore {
-    /// An older leader would place tasks without regard to the records.
-    package var tracksVolumes: Bool { featureLevelInUse >= .volumes || featureLevel >= .volumes }
-
     /// The services that follow the volume's record: they run where its data is, and move with it.
     package func followers(ofVolume name: String) -> [VolumeIndex.User] {
         let record: TrackedVolume? = volumes[name]

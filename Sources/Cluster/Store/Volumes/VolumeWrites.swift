@@ -5,19 +5,12 @@ package import SwarmModel
 extension StoreDraft {
     package mutating func put(_ volume: TrackedVolume) {
         guard store.volumes[volume.name] != volume else { return }
-        // A swarm that fails over as earlier releases did loses nothing if one of them leads it again. Their sticky
-        // slots wait too, and a service's own `wait` has recorded the level.
-        require(store.cluster?.lossPolicy == .wait ? .volumes : .extensions)
         // Names of resources are compared without regard to case, and those of volumes are not.
         let name: String = volume.name.map { $0.isUppercase ? "^\($0)" : String($0) }.joined()
         put(volume, id: TrackedVolume.resourceID(of: volume.name), name: name)
     }
 
-    package mutating func put(_ operation: VolumeOperation) {
-        let isNew: Bool = operation.action == .verify || operation.batch != nil
-        require(isNew || operation.backup?.usesStaging == false ? .verification : .volumes)
-        put(operation, id: operation.id, name: operation.id)
-    }
+    package mutating func put(_ operation: VolumeOperation) { put(operation, id: operation.id, name: operation.id) }
 
     /// Stores a new operation. A backup gets the retention of each of its volumes here.
     package mutating func begin(_ new: VolumeOperation) {
@@ -34,19 +27,10 @@ extension StoreDraft {
     /// An empty survey is removed.
     package mutating func put(_ survey: VolumeSurvey) {
         guard !survey.awaitedNodes.isEmpty else { return remove(.resource, VolumeSurvey.kind) }
-        require(.extensions)
         put(survey, id: VolumeSurvey.kind, name: "awaited")
     }
 
     package mutating func removeVolume(_ name: String) { remove(.resource, TrackedVolume.resourceID(of: name)) }
-
-    /// Records that the swarm uses a feature level, which keeps older nodes out.
-    package mutating func require(_ level: FeatureLevel) {
-        switch try? store.recordingUse(of: level) {
-        case .create(let record), .update(let record): put(record)
-        case .remove, nil: break
-        }
-    }
 
     /// These payloads have no validation, and their encoding cannot fail.
     private mutating func put(_ payload: some ResourcePayload, id: ObjectID, name: String) {

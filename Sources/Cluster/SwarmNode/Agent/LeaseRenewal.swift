@@ -27,7 +27,7 @@ struct LeaseRenewal: Sendable {
         let unrenewed: [ObjectID] = askedAt != nil && renewedFrom == askedAt ? [] : agent.leases.keys.sorted()
         let checks: [AgentEffect] = unrenewed.compactMap { id in
             guard let machine = agent.machines[id], machine.mayHaveProcess else { return nil }
-            // A sidecar that release 0.4 started has no lease yet, so its guard would kill it at once.
+            // The guard of a running sidecar that has no lease yet would kill it at once.
             if machine.awaitsLease, agent.tasks[id]?.partnerID != nil { return nil }
             return .lease(task: id, containerID: machine.containerID, term: nil)
         }

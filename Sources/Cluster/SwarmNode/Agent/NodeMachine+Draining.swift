@@ -15,21 +15,11 @@ extension NodeMachine {
     mutating func advanceDrains(at now: Instant, _ time: Timestamp) -> [NodeEffect] {
         var effects: [NodeEffect] = []
         while drains.isDue(at: now) {
-            let surroundings = TaskDrains.Surroundings(
-                isLeaderConfirming: isLeaderConfirming, isLeaving: departure != nil)
-            let outcome: TaskDrains.Outcome = drains.advance(agent, surroundings, at: now)
+            let outcome: TaskDrains.Outcome = drains.advance(agent, isLeaving: departure != nil, at: now)
             effects += outcome.effects.map { .agent($0) }
             for event in outcome.events { effects += absorb(agent.receive(event, at: time), at: now, time) }
         }
         return effects
-    }
-
-    /// An unknown leader is assumed to collect confirmations.
-    private var isLeaderConfirming: Bool {
-        guard let leader = session.leader?.nodeID, leader != nodeID, let member = gossip?.member(leader) else {
-            return true
-        }
-        return member.contact.metadata.advertisedLevel >= .balancing
     }
 
     /// Answers the leader's request once the assignment that it names has been applied.
@@ -61,9 +51,6 @@ extension NodeMachine {
         // A node that was down before this daemon started is unknown to gossip.
         let isHeard: Bool = id == nodeID || hosts[id] != nil || gossip?.member(id)?.isPresent == true
         if !isHeard, store.nodes[id]?.status.state == "down" { return .gone }
-        if mutations.contains(.waitsForNoConfirmation) { return .tooOld }
-        // A manager that relays the node's messages must know them too.
-        let path: [ObjectID] = [id, manager?.relays[id]].compactMap(\.self).filter { $0 != nodeID }
-        return path.allSatisfy { manager?.levels.level(of: $0, in: store) ?? .base >= .balancing } ? .confirms : .tooOld
+        return mutations.contains(.waitsForNoConfirmation) ? .gone : .confirms
     }
 }

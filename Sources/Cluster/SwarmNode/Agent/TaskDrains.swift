@@ -21,14 +21,6 @@ struct TaskDrains: Sendable {
         var events: [AgentEvent] = []
     }
 
-    /// What the drains depend on besides the agent.
-    struct Surroundings {
-        /// False if the leader is known to be too old to collect confirmations.
-        var isLeaderConfirming: Bool
-        /// The node is leaving the swarm, which does not wait for connections.
-        var isLeaving: Bool
-    }
-
     private var drains: [ObjectID: TaskDrain] = [:]
     /// Drains that must advance before their deadline.
     private var touched: Set<ObjectID> = []
@@ -52,20 +44,21 @@ struct TaskDrains: Sendable {
         for (id, drain) in drains where drain.isWaitingForRoutes { touched.insert(id) }
     }
 
-    mutating func advance(_ agent: AgentMachine, _ surroundings: Surroundings, at now: Instant) -> Outcome {
+    /// A node that is leaving the swarm does not wait for connections.
+    mutating func advance(_ agent: AgentMachine, isLeaving: Bool, at now: Instant) -> Outcome {
         if let deadline = nextDeadline, deadline <= now {
             for (id, drain) in drains where drain.deadline <= now { touched.insert(id) }
             nextDeadline = drains.values.lazy.map(\.deadline).filter { $0 > now }.min()
         }
         var outcome: Outcome = Outcome()
-        for id in touched.sorted() { advance(id, agent, surroundings, at: now, &outcome) }
+        for id in touched.sorted() { advance(id, agent, isLeaving: isLeaving, at: now, &outcome) }
         touched = []
         if drains.isEmpty { nextDeadline = nil }
         return outcome
     }
 
     private mutating func advance(
-        _ id: ObjectID, _ agent: AgentMachine, _ surroundings: Surroundings, at now: Instant, _ outcome: inout Outcome
+        _ id: ObjectID, _ agent: AgentMachine, isLeaving: Bool, at now: Instant, _ outcome: inout Outcome
     ) {
         guard var drain = drains.removeValue(forKey: id), let machine = agent.machines[id], machine.isDraining,
             let task = agent.tasks[id]
@@ -88,12 +81,12 @@ struct TaskDrains: Sendable {
         }
         let hasServed: Bool = max(ownerMachine.status.state, owner.status.state) == .running
         let mode: String? = agent.networkMode(task)
-        if !hasServed || surroundings.isLeaving { settings.minimum = .zero }
-        if mode == "none" || surroundings.isLeaving { settings.timeout = .zero }
-        if surroundings.isLeaving { (settings.preStop, settings.preStopTimeout) = (nil, .zero) }
+        if !hasServed || isLeaving { settings.minimum = .zero }
+        if mode == "none" || isLeaving { settings.timeout = .zero }
+        if isLeaving { (settings.preStop, settings.preStopTimeout) = (nil, .zero) }
         var routes: TaskDrain.Routes = .removed
         if hasServed, owner.isUnrouted != true, !owner.sharedNetworks.isEmpty, agent.isKnownElsewhere(owner.id) {
-            routes = surroundings.isLeaderConfirming && !surroundings.isLeaving ? .pending : .unconfirmable
+            routes = isLeaving ? .unconfirmable : .pending
         }
         let containerID: String = machine.containerID
         for operation in drain.advance(settings, routes: routes, at: now) {

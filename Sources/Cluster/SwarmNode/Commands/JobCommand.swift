@@ -34,15 +34,6 @@ package struct JobCommand: ResourcePayload {
         }
     }
 
-    /// Set if an older manager could not read the runs that the command writes.
-    var feature: Feature? {
-        switch action {
-        case .cancel: Feature("cancelling a run", level: .operations)
-        case .alert: Feature("running a job on an alert", level: .operations)
-        case .trigger, .retry, .refreshZone: nil
-        }
-    }
-
     package static func notScheduled(_ name: String) -> SwarmError {
         SwarmError(
             .invalidArgument,

@@ -13,7 +13,6 @@ struct JobRequests {
 
     func perform(_ command: JobCommand) throws(SwarmError) -> ([StoreAction], CommandReply) {
         try command.validate()
-        if let feature = command.feature { try store.require(feature) }
         var jobs = try command.serviceIDs.map { id throws(SwarmError) in
             guard let service = visible(store.services[id]) else {
                 throw SwarmError(.notFound, "service \(id) not found")
@@ -46,10 +45,7 @@ struct JobRequests {
                 return edit.refreshZone(of: &job) ? job : nil
             }
         }
-        var actions: [StoreAction] = try jobs.map { job throws(SwarmError) in .update(.service(try job.packed())) }
-        if let level = command.feature?.level, let record = try store.recordingUse(of: level) {
-            actions.insert(record, at: 0)
-        }
+        let actions: [StoreAction] = try jobs.map { job throws(SwarmError) in .update(.service(try job.packed())) }
         return (actions, command.action == .refreshZone ? .done : .runs(numbers, overflow: overflow))
     }
 
@@ -74,7 +70,7 @@ struct JobRequests {
         let old = store.services[service.id]
         let asked = Asked(request, old: old)
         let labels = JobSpecCheck.labels(of: service.spec)
-        // An earlier release stored such labels unchecked. They have no effect until one of them changes.
+        // Labels that were stored without a log of runs have no effect until one of them changes.
         let isInert = old?.runLog == nil && labels == old.map { JobSpecCheck.labels(of: $0.spec) }
         guard !labels.isEmpty, !isInert else {
             guard !asked.retries else { throw JobCommand.notScheduled(service.spec.name) }

@@ -1,3 +1,4 @@
+import Store
 package import SwarmCore
 package import SwarmModel
 
@@ -13,6 +14,8 @@ package enum LeaderCommand: Sendable {
     case place(service: ObjectID, PlacementRequest)
     case scale(service: ObjectID, ScalingStep)
     case rotateSecret(ObjectID, version: UInt64, SecretSpec)
+    /// Accepts the pending changes of the newest feature level.
+    case confirmLevel
 
     /// Nil for any other request. Throws if a command cannot be read, so that it is never stored as a resource.
     package init?(_ request: ControlRequest) throws(SwarmError) {
@@ -24,6 +27,7 @@ package enum LeaderCommand: Sendable {
             case Quarantine.kind: self = .quarantine(spec.name, try spec.payload(as: QuarantineRequest.self))
             case PlacementRequest.kind: self = .place(service: spec.name, try spec.payload(as: PlacementRequest.self))
             case ScalingStep.kind: self = .scale(service: spec.name, try spec.payload(as: ScalingStep.self))
+            case FeatureUse.kind: self = .confirmLevel
             default: return nil
             }
         case .resource(.remove(Quarantine.kind, let id)): self = .release(id)
@@ -42,6 +46,7 @@ package enum LeaderCommand: Sendable {
         case .place(let id, let asked): .resource(.create(try CustomResourceSpec(name: id, asked)))
         case .scale(let id, let step): .resource(.create(try CustomResourceSpec(name: id, step)))
         case .rotateSecret(let id, let version, let spec): .updateSecret(id: id, version: version, spec)
+        case .confirmLevel: .resource(.create(try CustomResourceSpec(name: "confirm", FeatureUse(level: .newest))))
         }
     }
 
@@ -56,19 +61,10 @@ package enum LeaderCommand: Sendable {
             .volume(.verify), .volume(.confirmRetention), .volume(.startEmpty), .volume(.adopt), .volume(.track),
             .volume(.cancel):
             caller.role >= .operator ? nil : "that needs an operator"
-        case .volume(.setLossPolicy): caller.role == .admin && caller.stacks == nil ? nil : "that needs an admin"
+        case .volume(.setLossPolicy), .confirmLevel:
+            caller.role == .admin && caller.stacks == nil ? nil : "that needs an admin"
         case .scale, .volume(.report), .volume(.noteCandidates):
             caller.identity == .daemon && caller.role == .admin ? nil : "only nodes can do that"
-        }
-    }
-
-    /// Set if it needs a higher level than the kind of resource as which it travels.
-    var feature: Feature? {
-        switch self {
-        case .job(let command): command.feature
-        case .volume(let command): command.feature
-        case .quarantine(_, let asked): asked.isEgressOnly == true ? Feature("closing egress", level: .safeguards) : nil
-        case .release, .place, .scale, .rotateSecret: nil
         }
     }
 
@@ -83,6 +79,7 @@ package enum LeaderCommand: Sendable {
         case .release: "quarantine.remove"
         case .place(_, let asked): asked.slot == nil ? "service.rebalance" : "service.reassign"
         case .scale: "service.autoscale"
+        case .confirmLevel: "swarm.confirm-level"
         case .rotateSecret: nil
         }
     }

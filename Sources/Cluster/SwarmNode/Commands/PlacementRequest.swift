@@ -25,7 +25,6 @@ struct PlacementChange {
     func actions(for id: ObjectID, _ asked: PlacementRequest) throws(SwarmError) -> [StoreAction] {
         guard var service = store.services[id], principal.covers(stack: service.spec.labels?[StackLabel.namespace])
         else { throw SwarmError(.notFound, "service \(id) not found") }
-        try store.require(Feature("moving tasks", level: .automation))
         var volumes: [StoreAction] = []
         if let slot = asked.slot {
             try reassign(slot, of: &service, to: asked.node)
@@ -35,7 +34,7 @@ struct PlacementChange {
         } else {
             service.editPlacement { ($0.isRebalanceRequested, $0.moveFailures) = (true, nil) }
         }
-        return [try store.recordingUse(of: .automation)].compactMap(\.self) + [.update(.service(service))] + volumes
+        return [.update(.service(service))] + volumes
     }
 
     /// The slot goes on with what its next node has under these names.

@@ -43,9 +43,7 @@ struct QuarantineChange {
         var quarantine = Quarantine(since: time, reason: asked?.reason)
         quarantine.isByStack = principal.stacks == nil ? nil : true
         let isEgressOnly: Bool = asked?.isEgressOnly == true
-        let actions: [StoreAction] = try asked == nil ? release(id) : mark(id, quarantine, onEgress: isEgressOnly)
-        try store.require(Feature("a quarantine", level: .security))
-        return [try store.recordingUse(of: isEgressOnly ? .safeguards : .security)].compactMap(\.self) + actions
+        return try asked == nil ? release(id) : mark(id, quarantine, onEgress: isEgressOnly)
     }
 
     /// A removal would stop the quarantined tasks, and free the name for a service that is not cut off.

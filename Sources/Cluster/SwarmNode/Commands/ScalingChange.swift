@@ -17,10 +17,7 @@ struct ScalingChange {
             throw SwarmError(
                 .invalidArgument, "\(step.decision.to) replicas are outside the bounds of service \(service.spec.name)")
         }
-        // A release without feature levels may have stored the labels, so they do not prove that the level is in use.
-        try store.require(Feature("autoscaling", level: .automation))
-        let scaled: Service = try largestAdmitted(step.decision, for: service)
-        return [try store.recordingUse(of: .automation)].compactMap(\.self) + [.update(.service(scaled))]
+        return [.update(.service(try largestAdmitted(step.decision, for: service)))]
     }
 
     /// Goes as far as quotas and the swarm's limits allow. Throws if they do not allow one more task.

@@ -7,7 +7,6 @@ package import SwarmModel
 ///
 /// No name, ID or spec changes, and the store keeps no old value. So no rollback has one to restore.
 package struct SecretRotation {
-    static let feature: Feature = Feature("rotating a secret", level: .operations)
     static let maximumRetiredValues: Int = 1000
     /// Of the objects that one rotation writes. The log entry must fit a frame of the peer protocol.
     private static let maximumBytes: Int = 16 << 20
@@ -51,7 +50,6 @@ package struct SecretRotation {
     func actions(setting encoded: String, as principal: Principal) throws(SwarmError) -> [StoreAction] {
         let users: [Service] = services(using: Set(versions.map(\.id)))
         try authorize(principal, toChange: users)
-        try store.require(Self.feature)
         try SecretSpec(name: secret.spec.name, data: encoded).validate()
         guard Base64.decode(encoded, allowing: .whitespace) != nil else {
             throw SwarmError(.invalidArgument, "cannot rotate secret \(secret.spec.name): Data is not in base 64")
@@ -66,8 +64,7 @@ package struct SecretRotation {
         }
         try checkLimits(secrets, services)
         try FileShareCheck(store: store, principal: principal).check(secrets.map { .update(.secret($0)) })
-        let record: [StoreAction] = try store.recordingUse(of: Self.feature.level).map { [$0] } ?? []
-        return record + secrets.map { .update(.secret($0)) } + services.map { .update(.service($0)) }
+        return secrets.map { .update(.secret($0)) } + services.map { .update(.service($0)) }
     }
 
     private func versions(holding data: String) -> [Secret] {
@@ -164,7 +161,7 @@ extension Secret {
 }
 
 extension SecretSpec {
-    /// They make an update a rotation, and are not stored. An older leader refuses the changed data.
+    /// They make an update a rotation, and are not stored.
     fileprivate static let rotationLabels: [String: String] = [ServiceAction.label: "rotate"]
 
     var isRotation: Bool { data != nil && labels == Self.rotationLabels }

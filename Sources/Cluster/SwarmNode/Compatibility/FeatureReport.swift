@@ -19,19 +19,20 @@ package struct FeatureReport: Sendable, Encodable {
     package var supportedLevel = FeatureLevel.newest
     package var dataFormat = DataFormat.current
     package var nodes: [Entry]
+    package var pendingChanges: [PendingChange]
 
-    /// `advertised` takes the place of the stored levels, which a leader of the base level does not record.
-    package init(_ store: ObjectStore, advertised: [ObjectID: FeatureLevel]) {
+    package init(_ store: ObjectStore, for principal: Principal) {
         (level, levelInUse) = (store.featureLevel, store.featureLevelInUse)
         nodes = store.nodes.sorted.map { node in
             Entry(
                 id: node.id, hostname: node.description.hostname ?? "", state: node.status.state,
-                level: advertised[node.id] ?? node.description.featureLevel)
+                level: node.description.featureLevel)
         }
+        pendingChanges = Exemptions(store, for: principal).changes()
     }
 
     enum CodingKeys: String, CodingKey {
         case level = "Level", levelInUse = "LevelInUse", supportedLevel = "SupportedLevel"
-        case dataFormat = "DataFormat", nodes = "Nodes"
+        case dataFormat = "DataFormat", nodes = "Nodes", pendingChanges = "PendingChanges"
     }
 }

@@ -7,8 +7,8 @@ import SwarmModel
 ///     let message = try PeerMessage.request(...).setting(.principal, to: principal)    // the sender
 ///     let principal = try fields.value(of: .principal)                                 // NodeMachine.receive
 ///
-/// A receiver ignores fields that it does not know. Peers that speak protocol version 1 send and receive no fields,
-/// so the receiver must handle nil.
+/// A receiver ignores fields that it does not know. A sender may leave a field out, so the receiver must handle
+/// nil.
 package struct PeerField<Value: Codable & Sendable>: Sendable {
     /// Travels on the wire, so it never changes.
     package let name: String

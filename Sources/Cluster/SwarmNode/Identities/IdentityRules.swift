@@ -48,7 +48,6 @@ package struct IdentityRules {
     /// Refuses a change by which two services would share a name that is in use.
     func check(_ service: Service) throws(SwarmError) {
         let isWanted: Bool = service.spec.options.containerIdentity
-        guard isWanted || store.featureLevelInUse >= .mesh else { return }
         if let old = store.services[service.id]?.spec, ServiceIdentity(old) == ServiceIdentity(service.spec),
             old.options.containerIdentity || !isWanted
         {

@@ -21,7 +21,7 @@ package struct ShortNameCheck {
         let hadName: Bool = [old?.spec, old?.previousSpec].contains {
             $0?.options.containerIdentity == true && $0.map(ServiceIdentity.init) == ServiceIdentity(spec)
         }
-        if !hadName, store.featureLevel >= .safeguards {
+        if !hadName {
             service.editImposedRules { $0.omitsShortName = true }
             // The mesh's proxies verify only the URI.
             guard spec.options.identityShortName, spec.labels?[ServiceSpec.meshProxyLabel] == nil else {
@@ -42,17 +42,21 @@ package struct ShortNameCheck {
         return warnings
     }
 
-    /// Nil unless the service's certificates still have a name that could be another's.
+    /// Nil unless the service's certificates have a name that could be another's.
+    func contestedNames(inCertificatesOf service: Service) -> (short: String, full: String)? {
+        guard service.spec.options.containerIdentity, !service.spec.isOneOff, hasShortName(service) else { return nil }
+        return contestedNames(of: service.spec)
+    }
+
+    /// Nil unless a later service is called by the short name that this one has in its certificates.
     package func notice(about service: Service) -> (problem: String, remedy: String)? {
-        let spec: ServiceSpec = service.spec
-        guard spec.options.containerIdentity, !spec.isOneOff, hasShortName(service),
-            let names = contestedNames(of: spec)
-        else { return nil }
+        guard store.featureUse?.reached != nil, let names = contestedNames(inCertificatesOf: service) else {
+            return nil
+        }
         return (
-            "the certificates of service \(spec.name) still have the name \(names.short), which could be another "
+            "the certificates of service \(service.spec.name) still have the name \(names.short), which could be another "
                 + "service's, and which it loses if it is removed and created again",
-            (store.featureLevel >= .safeguards ? "" : "upgrade all nodes, ")
-                + "have its clients verify \(names.full) or the URI, and then give \(names.full) the label "
+            "have its clients verify \(names.full) or the URI, and then give \(names.full) the label "
                 + "\(ServiceOptionTable.prefix)identity.short-name=false"
         )
     }
@@ -84,7 +88,7 @@ package struct ShortNameCheck {
 
     /// For a new service whose name is in the certificates of another. Its creator may be unable to see that one.
     private func namesakeWarning(for spec: ServiceSpec) -> String? {
-        guard store.featureLevelInUse >= .mesh, !spec.isOneOff else { return nil }
+        guard !spec.isOneOff else { return nil }
         let (name, stack): (String, String?) = (spec.name.lowercased(), ServiceIdentity(spec).stack)
         let holders: Int = store.services.count { other in
             other.spec.options.containerIdentity && !other.spec.isOneOff && ServiceIdentity(other.spec).stack != stack

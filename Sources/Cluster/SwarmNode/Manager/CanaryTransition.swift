@@ -68,7 +68,7 @@ struct CanaryTransition {
     }
 
     private func canStartCanary(of spec: ServiceSpec) -> Bool {
-        guard !spec.options.canarySteps.isEmpty, !spec.isJob, store.featureLevel >= .balancing else { return false }
+        guard !spec.options.canarySteps.isEmpty, !spec.isJob else { return false }
         guard old.stableSpec != nil || spec.isGlobal || old.spec.replicas > 0 && spec.replicas > 0 else { return false }
         // Nothing serves yet, and a canary task would not wait.
         guard VolumeWriters(store).oldService(awaitedBy: old) == nil else { return false }
@@ -80,11 +80,8 @@ struct CanaryTransition {
         return !isServing
     }
 
-    /// A node of an older release would send both versions' traffic to the same target.
     private func changesOnlyTargets(_ spec: ServiceSpec, of stable: ServiceSpec) -> Bool {
-        guard store.featureLevel >= .safeguards, let before = stable.endpointSpec, let after = spec.endpointSpec else {
-            return false
-        }
+        guard let before = stable.endpointSpec, let after = spec.endpointSpec else { return false }
         return Set(spec.attachments.map(\.target)) == Set(stable.attachments.map(\.target))
             && before.taskCopy.differsOnlyInTargets(from: after.taskCopy)
     }

@@ -18,12 +18,7 @@ struct EgressCheck {
         }
         let hadEgress: Bool = [old?.spec, old?.previousSpec].compactMap(\.self).contains(
             where: store.routesOnlyThroughIngress)
-        if !hadEgress, store.featureLevel >= .sharing { service.editImposedRules { $0.closesIngress = true } }
-        guard store.leaksThroughIngress(service) else { return [] }
-        return [
-            "service \(name) has only internal networks, but its published port lets it connect to every address: "
-                + (store.featureLevel >= .sharing ? "" : "upgrade all nodes, and ")
-                + "set allow.to to none, or to what it needs"
-        ]
+        if !hadEgress { service.editImposedRules { $0.closesIngress = true } }
+        return []
     }
 }

@@ -1,17 +1,15 @@
-package import Store
+import Store
 import SwarmCore
-package import SwarmModel
+import SwarmModel
 
-/// Makes `failover` respect its callers' egress lists, and warns where it does not yet.
-///
-/// A caller escapes its lists only while both they and the failover are as an earlier release has stored them.
-package struct FailoverCheck {
+/// Makes `failover` respect its callers' egress lists, and warns of the callers that it therefore leaves out.
+struct FailoverCheck {
     private static let maximumNamed: Int = 5
 
     private let store: ObjectStore
     private let principal: Principal
 
-    package init(store: ObjectStore, principal: Principal) { (self.store, self.principal) = (store, principal) }
+    init(store: ObjectStore, principal: Principal) { (self.store, self.principal) = (store, principal) }
 
     /// Returns warnings. The policy's lists must have been imposed.
     func apply(to service: inout Service) -> [String] {
@@ -21,26 +19,21 @@ package struct FailoverCheck {
             !Self.lists(of: service).isEmpty
             && (spec.labels?[EgressRule.label] != old?.labels?[EgressRule.label]
                 || old.map { !Self.networks(of: spec).isSubset(of: Self.networks(of: $0)) } ?? true)
-        if store.featureLevel >= .safeguards {
-            if isNewFailover { service.editImposedRules { $0.checksCallers = true } }
-            if isNewCaller { service.editImposedRules { $0.limitsFailover = true } }
-        }
+        if isNewFailover { service.editImposedRules { $0.checksCallers = true } }
+        if isNewCaller { service.editImposedRules { $0.limitsFailover = true } }
         guard !spec.isOneOff else { return [] }
         let (callers, targets): ([Service], [Service]) = (callers(of: service), targets(of: service))
-        let kept: [(problem: String, remedy: String)?] = [
-            notice(callers: callers.filter { Self.escapes($0, through: service) }, targets: [service]),
-            notice(callers: [service], targets: targets.filter { Self.escapes(service, through: $0) }),
-        ]
         let cut: [String?] = [
             isNewFailover ? loss(callers: callers.filter { Self.isCut($0, from: service) }, targets: [service]) : nil,
             isNewCaller ? loss(callers: [service], targets: targets.filter { Self.isCut(service, from: $0) }) : nil,
         ]
-        return kept.compactMap { $0.map { "\($0.problem): \($0.remedy)" } } + cut.compactMap(\.self)
+        return cut.compactMap(\.self)
     }
 
-    /// Nil unless the service's failover takes callers past their lists.
-    package func notice(about service: Service) -> (problem: String, remedy: String)? {
-        notice(callers: callers(of: service).filter { Self.escapes($0, through: service) }, targets: [service])
+    /// Names the services whose failover takes the caller past its lists. The newest feature level ends that.
+    func uncheckedTargets(of caller: Service) -> String? {
+        let targets: [Service] = targets(of: caller).filter { Self.escapes(caller, through: $0) }
+        return targets.isEmpty ? nil : names(targets)
     }
 
     /// The services with `failover` on the networks of one that has an egress list.
@@ -87,16 +80,6 @@ package struct FailoverCheck {
         lists(of: caller).contains { text in
             !((try? EgressRule.list(text)) ?? []).contains { (try? EgressRule(wanted($0)))?.isWithin([$0]) == true }
         }
-    }
-
-    private func notice(callers: [Service], targets: [Service]) -> (problem: String, remedy: String)? {
-        guard !callers.isEmpty, !targets.isEmpty else { return nil }
-        return (
-            "the failover of \(names(targets)) still takes \(names(callers)) to a peer, whatever allow.to says",
-            (store.featureLevel >= .safeguards ? "" : "upgrade all nodes, ")
-                + "add peers:PORT to the lists of the callers that should fail over, and then switch the check on by "
-                + "removing the label \(ServiceOptionTable.prefix)failover and adding it again"
-        )
     }
 
     private func loss(callers: [Service], targets: [Service]) -> String? {

@@ -111,7 +111,6 @@ extension ManagerMachine {
     /// Ends the fenced tasks that have surely been killed. A node that is ready reports that itself.
     mutating func expiredLeases(at now: Instant, time: Timestamp) -> [StoreAction] {
         let store: ObjectStore = pipeline.store
-        guard store.featureLevelInUse >= .failover else { return [] }
         var silent: [ObjectID] = store.lostNodes
         store.nodes.forEach { if $0.status.state != "ready" { silent.append($0.id) } }
         return silent.sorted().flatMap { node in

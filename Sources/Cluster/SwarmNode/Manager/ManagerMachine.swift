@@ -21,6 +21,7 @@ struct ManagerMachine: Sendable {
     /// When each node was last heard without one.
     private var heardDirectly: [ObjectID: Instant] = [:]
     var levels = NodeLevels()
+    var migration = MigrationSchedule()
     var routes = RouteTracker()
     var leases: LeaseLedger
     var authors = ChangeAuthorPacker()
@@ -211,6 +212,7 @@ struct ManagerMachine: Sendable {
         receipts = write.receipts + receipts
         (needsPlan, revisitAt) = (false, latestTime + Self.planRetry)
         routes.writeRefused(write.transaction)
+        migration = MigrationSchedule()
         nodesToCheck = .all
     }
 

@@ -18,7 +18,7 @@ struct NetworkPolicyCheck {
 
     /// Tells the caller of an update that it will not reach the quarantined tasks.
     func warnings(for request: ControlRequest) -> [String] {
-        guard case .updateService(let id, _, _, _) = request, store.featureLevelInUse >= .security else { return [] }
+        guard case .updateService(let id, _, _, _) = request else { return [] }
         var count = 0
         store.forEachTask(ofService: id) { if $0.quarantine != nil, !$0.status.state.isTerminal { count += 1 } }
         guard count > 0, let name = store.services[id]?.spec.name else { return [] }

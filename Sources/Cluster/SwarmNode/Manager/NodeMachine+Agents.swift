@@ -31,7 +31,7 @@ extension NodeMachine {
             guard case .open = message else { return [] }
             return post(.toAgent(.notLeader(knownLeader)), to: node)
         }
-        if manager?.levels.note(message, of: node, from: source, store) == true { manager?.nodesToCheck.insert(node) }
+        if manager?.levels.note(message, of: node, store) == true { manager?.nodesToCheck.insert(node) }
         guard manager?.levels.outdated.contains(node) == false else { return [] }
         guard let outcome = manager?.dispatcher.receive(message, from: node, store, at: now) else { return [] }
         manager?.report(outcome)

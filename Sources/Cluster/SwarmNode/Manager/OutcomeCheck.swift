@@ -92,15 +92,4 @@ extension RequestHandler.Outcome {
             }
         }
     }
-
-    /// The level that nodes need for what the checks have added.
-    var imposedLevels: [FeatureLevel] {
-        actions.compactMap { action in
-            switch action {
-            case .create(.service(let service)), .update(.service(let service)):
-                service.imposedRules.map { _ in .sharing }
-            default: nil
-            }
-        }
-    }
 }

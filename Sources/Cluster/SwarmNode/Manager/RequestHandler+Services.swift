@@ -26,7 +26,7 @@ extension RequestHandler {
         service.spec = spec
         service.endpoint = Endpoint()
         service.registryAuth = LoginScope.bind(auth, to: spec)
-        service.chooseInterfaceOrder(after: nil, at: store.featureLevel)
+        service.chooseInterfaceOrder(after: nil)
         service.recordChange(after: nil, by: principal.author, at: time)
         if spec.mode.replicatedJob != nil || spec.mode.globalJob != nil {
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 0), lastExecution: time)
@@ -39,7 +39,7 @@ extension RequestHandler {
     func updateService(
         _ id: ObjectID, _ version: UInt64, _ asked: ServiceSpec, _ options: ServiceUpdateOptions
     ) throws(SwarmError) -> Outcome {
-        guard var service = store.services[id]?.withBoundLogins else { throw notFound("service", id) }
+        guard var service = store.services[id] else { throw notFound("service", id) }
         let auth = LoginScope.bind(try registryAuth(after: service, options), to: asked)
         if ScheduledJob(service)?.hasSameSpec(asVersion: version) != true {
             try requireVersion(version, service.version)
@@ -81,7 +81,7 @@ extension RequestHandler {
         if let revision = options.revision { return rollBack(service, to: spec, auth, revision: revision) }
         var updated = try CanaryTransition(old: service, store: store, time: time)
             .service(with: spec, registryAuth: auth, action: action == .retry ? nil : action)
-        updated.chooseInterfaceOrder(after: service.spec, at: store.featureLevel)
+        updated.chooseInterfaceOrder(after: service.spec)
         updated.recordChange(after: service, by: principal.author, at: time)
         return Outcome(actions: [.update(.service(updated))], response: .done)
     }

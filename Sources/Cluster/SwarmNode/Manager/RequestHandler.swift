@@ -48,8 +48,6 @@ package struct RequestHandler {
         }
         let admission = RequestAdmission(store: store, principal: principal)
         let warnings = try admission.admit(request)
-        let features = request.requiredFeatures(in: store)
-        for feature in features { try store.require(feature) }
         let counted = AutoscaledCount.settle(request, in: store)
         var outcome = try self.outcome(of: counted.request, using: &generator)
         outcome.warn(warnings + counted.warnings)
@@ -57,10 +55,6 @@ package struct RequestHandler {
         let returning = admission.returnToRunningTasks(request, outcome.actions)
         for check in OutcomeCheck.allCases {
             try check.apply(to: &outcome, of: request, by: principal, in: store, returning: returning)
-        }
-        let levels = features.map(\.level) + outcome.imposedLevels
-        if let level = levels.max(), let record = try store.recordingUse(of: level) {
-            outcome.actions.insert(record, at: 0)
         }
         return outcome
     }
@@ -80,6 +74,7 @@ package struct RequestHandler {
             return (try PlacementChange(store: store, principal: principal).actions(for: id, asked), .done)
         case .scale(let id, let step):
             return (try ScalingChange(store: store, principal: principal).actions(for: id, step), .done)
+        case .confirmLevel: return (try StoreMigration(store).confirmation(), .done)
         case .rotateSecret(let id, let version, let spec):
             guard let secret = store.secrets[id] else { throw notFound("secret", id) }
             try requireVersion(version, secret.version)

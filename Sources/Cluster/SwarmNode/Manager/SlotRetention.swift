@@ -54,7 +54,7 @@ struct SlotRetention {
     }
 
     private func retain(_ service: Service) throws(SwarmError) -> [StoreAction] {
-        guard let nodes = service.placementState?.slotNodes, store.featureLevelInUse >= .automation else { return [] }
+        guard let nodes = service.placementState?.slotNodes else { return [] }
         let record = Record(stack: service.spec.labels?[StackLabel.namespace], nodes: nodes)
         let spec = try CustomResourceSpec(name: service.spec.name, record)
         if var stored = store.resource(ofKind: Record.kind, named: spec.name) {

@@ -51,7 +51,7 @@ struct OneOffCheck {
 
     /// The nodes' own gate covers a command that has been removed and is still stopping.
     private func runWriting(to storage: [WritableStorage], of name: String) -> String? {
-        guard !storage.isEmpty, store.featureLevelInUse >= .sharing else { return nil }
+        guard !storage.isEmpty else { return nil }
         return store.services.sorted.first { run in
             guard run.spec.labels?[ServiceSpec.runOfLabel] == name else { return false }
             let tasks: [SwarmTask] = store.tasks(ofService: run.id)

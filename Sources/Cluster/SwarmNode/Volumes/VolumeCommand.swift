@@ -61,16 +61,4 @@ package enum VolumeCommand: ResourcePayload, Equatable {
         }
     }
 
-    /// An older leader could not read the newer commands.
-    var feature: Feature {
-        switch self {
-        case .verify: Feature("verifying a backup", level: .verification)
-        case .restoreAll: Feature("restoring a stack", level: .verification)
-        case .confirmRetention: Feature("confirming a retention", level: .verification)
-        case .noteCandidates: Feature("choosing among a volume's copies", level: .verification)
-        case .backup(_, _, _, _, let usesStaging) where usesStaging == false:
-            Feature("a backup without staging", level: .verification)
-        default: Feature("tracking volumes", level: .volumes)
-        }
-    }
 }

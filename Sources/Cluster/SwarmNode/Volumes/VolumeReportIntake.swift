@@ -20,7 +20,7 @@ package struct VolumeReportIntake {
     /// Most reports say nothing new, and need no write.
     package func changes(_ store: ObjectStore) -> Bool {
         var draft = StoreDraft(store, maximumActions: .max)
-        if store.tracksVolumes { apply(to: &draft) }
+        apply(to: &draft)
         return !draft.actions.isEmpty
     }
 

@@ -21,7 +21,6 @@ struct VolumeRequests {
     }
 
     consuming func outcome(of command: VolumeCommand) throws(SwarmError) -> ([StoreAction], CommandReply) {
-        try store.require(command.feature)
         var operation: VolumeOperation?
         do throws(SwarmError) {
             operation = try perform(command)
@@ -68,7 +67,6 @@ struct VolumeRequests {
         case .setLossPolicy(let policy):
             guard var cluster = store.cluster else { throw SwarmError(.notFound, "cluster default not found") }
             cluster.volumeOnLoss = policy
-            if policy == .wait { draft.require(.volumes) }
             draft.put(.cluster(cluster))
         case .report(let node, let report): VolumeReportIntake(report, from: node, at: time).apply(to: &draft)
         }

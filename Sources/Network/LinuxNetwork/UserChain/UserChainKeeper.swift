@@ -56,6 +56,19 @@ struct UserChainKeeper {
         return changes
     }
 
+    var isHolding: Bool { tables.contains(where: hold.holds) }
+
+    /// Until the decision, only the tables that have rules now count.
+    var heldPrograms: [String] {
+        tables.filter { hold.holds($0) && (hold.isDecided || (try? read($0))?.isDormant != false) }.map(\.rawValue)
+    }
+
+    /// Returns what was changed.
+    mutating func release() -> [String] {
+        record(held: [])
+        return update(isThorough: true)
+    }
+
     /// Removes the chains that nobody uses.
     mutating func remove() {
         for table in tables where !hold.holds(table) {
@@ -105,6 +118,10 @@ struct UserChainKeeper {
         for table in held {
             logger.warning("the rules in \(UserChain.name) of \(table.rawValue) stay unused; see swarmctl doctor")
         }
+        record(held: held)
+    }
+
+    private mutating func record(held: [FilterTable]) {
         do throws(SwarmError) { try hold.hold(Set(held)) } catch {
             logger.warning("cannot record the state of \(UserChain.name)", metadata: ["error": "\(error)"])
         }

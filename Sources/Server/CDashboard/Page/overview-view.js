@@ -8,6 +8,7 @@ import { findings, pastFailures, quorum, worstTone } from "./health.js";
 import { icon } from "./icons.js";
 import * as model from "./model.js";
 import { Pager } from "./paging.js";
+import { followPendingChanges } from "./pending-changes.js";
 import { can, session } from "./session.js";
 import { store } from "./store.js";
 import { followUsage, nodeMeters, usageCharts } from "./usage.js";
@@ -153,7 +154,9 @@ export function mount(root, view) {
   const charts = usageCharts(view, {});
   const expiries = followExpiries(view, () => refresh.soon());
   const steps = firstSteps(view, () => refresh.soon());
-  const [attention, updates, earlier, ending] = [8, 5, 4, 4].map((size) => new Pager(size, () => refresh()));
+  const [attention, updates, earlier, ending, waiting] = [8, 5, 4, 4, 5]
+    .map((size) => new Pager(size, () => refresh()));
+  const pendingChanges = followPendingChanges(view, waiting, () => refresh.soon());
   const refresh = view.live(() => {
     const open = [...findings(), ...expiryFindings(expiries)];
     const failures = pastFailures(open);
@@ -167,6 +170,7 @@ export function mount(root, view) {
     return [
       pageHeader({ title: "Overview" }),
       healthCard(open),
+      pendingChanges(),
       !isUrgent && steps(),
       h("div.columns",
         h("div.column",

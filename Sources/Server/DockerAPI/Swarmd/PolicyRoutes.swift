@@ -95,12 +95,11 @@ struct PolicyRoutes: Sendable {
         ofStack stack: String, beside review: DeploymentReview, _ store: ObjectStore, _ principal: Principal
     ) -> [String] {
         guard principal.covers(stack: stack) else { return [] }
+        let pending: [String] = PendingChange.warning(Exemptions(store, for: principal).changes()).map { [$0] } ?? []
         let written: Set<String> = Set((review.services ?? []).map(\.name))
-        let failover: FailoverCheck = FailoverCheck(store: store, principal: principal)
         return store.services.sorted
             .filter { $0.spec.labels?[StackLabel.namespace] == stack && !written.contains($0.spec.name) }
-            .flatMap { [failover.notice(about: $0), ShortNameCheck(store).notice(about: $0)] }
-            .compactMap { $0.map { "\($0.problem): \($0.remedy)" } }
+            .compactMap(ShortNameCheck(store).notice).map { "\($0.problem): \($0.remedy)" } + pending
     }
 
     /// A client that is refused here sends no further request, so this is the audit log's only record of its attempt.

@@ -54,6 +54,8 @@ struct NodeAPI: ControlPlane {
             let response = try await write(request, as: principal)
             if let spec = request.deployedSpec {
                 for feature in node.features { warnings += await feature.warnings(about: spec, rehearsedIn: nil, self) }
+                let pending: [PendingChange] = Exemptions(await snapshot(), for: principal).changes()
+                if let warning = PendingChange.warning(pending) { warnings.append(warning) }
             }
             if case .created(let id, let others) = response { return .created(id, warnings: others + warnings) }
             guard !warnings.isEmpty, case .updateService(let id, _, _, _) = request else { return response }
@@ -69,7 +71,7 @@ struct NodeAPI: ControlPlane {
         if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.startsFirst {
             let store: ObjectStore = await snapshot()
             let old: ServiceSpec? = store.services[id]?.spec
-            if let warning = old.flatMap({ TargetChange.warning(from: $0, to: new, at: store.featureLevel) }) {
+            if let warning = old.flatMap({ TargetChange.warning(from: $0, to: new) }) {
                 warnings.append(warning)
             }
         }

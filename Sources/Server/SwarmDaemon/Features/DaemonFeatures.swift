@@ -5,7 +5,7 @@ enum DaemonFeatures {
         PeerStreams.self,
         // It must see a request before another feature can refuse it.
         Audit.self,
-        FeatureRoute.self,
+        FeatureLevels.self,
         WebhookSender.self,
         JobFeature.self,
         AutoscaleDriver.self,

@@ -22,10 +22,12 @@ final class NodeAnnouncer {
         var devices: [OfferedDevice]
         var pressures: [NodePressure: String]
         var publishAddresses: [String: Bool]?
+        var heldUserChains: [String]
     }
 
     var pressures: [NodePressure: String] = [:]
     var publishAddresses: [String: Bool]?
+    var heldUserChains: [String] = []
     private let context: NodeContext
     private let driver: NodeDriver
     private var volumePlugins: [String] = []
@@ -46,7 +48,8 @@ final class NodeAnnouncer {
             address: session.record.advertiseAddress,
             serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
             isRuntimeResponsive: isRuntimeResponsive, runtimeFault: runtimeFault,
-            devices: context.runtime.deviceInventory.devices, pressures: pressures, publishAddresses: publishAddresses)
+            devices: context.runtime.deviceInventory.devices, pressures: pressures, publishAddresses: publishAddresses,
+            heldUserChains: heldUserChains)
         guard content != announced else { return }
         isAnnouncing = true
         var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
@@ -54,6 +57,7 @@ final class NodeAnnouncer {
         for (kind, text) in pressures { description[kind] = text }
         description.offer(content.devices)
         description.publishAddresses = publishAddresses
+        description.heldUserChains = heldUserChains
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil

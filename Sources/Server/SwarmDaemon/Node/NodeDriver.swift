@@ -119,7 +119,7 @@ final class NodeDriver {
     /// the machine would take their errors for those of its tasks.
     func stop() async {
         isStopped = true
-        await session?.agentState.compact()
+        await session?.agentState.flush()
     }
 
     // MARK: Stepping

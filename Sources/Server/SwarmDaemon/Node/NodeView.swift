@@ -25,7 +25,6 @@ struct NodeView {
     /// This manager's copy, which may be behind. ``read()`` returns a current one.
     var store: ObjectStore { driver.store }
     var assignedTasks: TaskList { driver.assignedTasks }
-    var advertisedLevels: [ObjectID: FeatureLevel] { driver.machine?.advertisedLevels ?? [:] }
     /// This node's certificate with its chain, and the roots that it trusts.
     var certificates: (chain: [X509Certificate], roots: [X509Certificate])? {
         driver.session.map { ($0.identity.chain, $0.identity.trust.roots) }

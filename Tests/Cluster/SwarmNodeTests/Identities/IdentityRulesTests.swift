@@ -71,11 +71,6 @@ struct IdentityRulesTests {
         #expect(covered.contains("Choose another target"))
     }
 
-    @Test func `the keys need every node at the feature's level`() {
-        let request = ControlRequest.resource(.remove(kind: ServiceIdentity.keysKind, id: "x"))
-        #expect(request.requiredFeatures(in: swarm.store).map(\.level) == [.mesh])
-    }
-
     @Test(arguments: [(1799, "a", false), (1800, "a", true), (-1, "a", true), (0, "b", true)])
     func `a lease is due at half its life`(age: Int, version: String, isDue: Bool) {
         let lease = IdentityLease(uri: "", version: "a", receivedAt: swarm.time, lifetimeSeconds: 3600)

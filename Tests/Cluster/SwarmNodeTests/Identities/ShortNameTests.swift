@@ -41,14 +41,23 @@ struct ShortNameTests {
         #expect(try names("shop_vault") + names("shop_db") == ["shop_vault", "db", "shop_db"])
     }
 
-    @Test mutating func `a deployed name stays until its service switches`() throws {
-        try swarm.changeNode("n1") { $0.description.featureLevel = .mesh }
+    @Test mutating func `a name that a later service has stays until its service switches`() throws {
+        swarm.migrate()
+        try swarm.deploy("shop_db", identity)
+        try swarm.create("db", 1)
+        swarm.migrate()
+        #expect(try swarm.update("shop_db") { _ in }.contains("identity.short-name=false"))
+        #expect(try names("shop_db") == ["db", "shop_db"])
+        #expect(try !swarm.update("shop_db") { $0.set("identity.short-name", "false") }.contains("certificates"))
+        #expect(try names("shop_db") == ["shop_db"])
+    }
+
+    @Test mutating func `a stored name with an underscore goes with the confirmation`() throws {
         try swarm.deploy("shop_blog_web", identity)
-        try swarm.changeNode("n1") { $0.description.featureLevel = .newest }
-        #expect(try swarm.deploy("blog_web").contains("has certificates for the name blog_web"))
-        #expect(try swarm.update("shop_blog_web") { _ in }.contains("identity.short-name=false"))
+        try swarm.exempt("shop_blog_web")
+        swarm.expectPending("service shop_blog_web loses the name blog_web")
         #expect(try names("shop_blog_web") == ["blog_web", "shop_blog_web"])
-        #expect(try !swarm.update("shop_blog_web") { $0.set("identity.short-name", "false") }.contains("certificates"))
+        try swarm.confirmLevel()
         #expect(try names("shop_blog_web") == ["shop_blog_web"])
     }
 }

@@ -35,10 +35,9 @@ struct FailoverCheckTests {
     }
 
     private mutating func deployBeforeUpgrade() throws {
-        try swarm.changeNode("n1") { $0.description.featureLevel = .mesh }
         try deploy("a_db", ["failover": "west"])
         try deploy("b_web", ["allow.to": "internet"])
-        try swarm.changeNode("n1") { $0.description.featureLevel = .newest }
+        try swarm.exempt("a_db", "b_web")
     }
 
     @Test(arguments: [(nil, true), ("none", false), ("internet", false), ("peers:443", false), ("peers:80", true)])
@@ -51,19 +50,23 @@ struct FailoverCheckTests {
         #expect(warnings.contains("does not cover b_web") == (list == "none" || list == "internet"))
     }
 
-    @Test mutating func `a deployed failover keeps its callers until it is switched`() throws {
+    @Test mutating func `a stored failover keeps its callers until the confirmation`() throws {
         try deployBeforeUpgrade()
-        for name in ["a_db", "b_web"] {
-            #expect(try swarm.update(name) { _ in }.contains("still takes b_web to a peer"))
-        }
         try deploy("b_new", ["allow.to": "internet"])
+        swarm.expectPending("service b_web no longer reaches a peer through the failover of a_db")
         #expect(try failsOver("b_web") && !failsOver("b_new"))
-        try swarm.setPolicy("a") { $0.shared = ["network:app"] }
-        swarm.principal = Principal(.daemon, role: .deployer, stacks: ["a"])
-        #expect(try swarm.update("a_db") { _ in }.contains("still takes another service"))
-        try swarm.update("a_db") { $0.labels?["com.swarmd.failover"] = nil }
-        try swarm.update("a_db") { $0.set("failover", "west") }
-        #expect(try !failsOver("b_web") && !swarm.update("a_db") { _ in }.contains("failover"))
+        let seen = ["a", "b"].map { Exemptions(swarm.store, for: Principal(.daemon, role: .deployer, stacks: [$0])) }
+        #expect(seen.map { $0.changes().map { $0.text.hasSuffix("of another service") } } == [[], [true]])
+        try swarm.confirmLevel()
+        #expect(try !failsOver("b_web"))
+    }
+
+    @Test mutating func `the level rises by itself once the callers' lists have the peers`() throws {
+        try deployBeforeUpgrade()
+        try swarm.update("b_web") { $0.set("allow.to", "internet,peers") }
+        swarm.migrate()
+        #expect(try swarm.store.featureLevel == .newest && failsOver("b_web"))
+        #expect(try swarm.service("a_db").imposedRules?.checksCallers == true)
     }
 
     @Test(arguments: [false, true]) mutating func `a new list applies to a deployed failover`(isPolicy: Bool) throws {

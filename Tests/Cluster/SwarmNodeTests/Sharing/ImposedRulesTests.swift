@@ -44,7 +44,7 @@ struct ImposedRulesTests {
         #expect(swarm.store.services.count == 1)
     }
 
-    @Test mutating func `only a service from before the upgrade keeps its egress through ingress`() throws {
+    @Test mutating func `a stored service keeps its egress through ingress until the confirmation`() throws {
         var (inner, ingress) = (NetworkSpec(name: "inner"), NetworkSpec(name: "ingress"))
         (inner.isInternal, ingress.ingress) = (true, true)
         for spec in [inner, ingress] { try swarm.submit(.createNetwork(spec)) }
@@ -52,13 +52,14 @@ struct ImposedRulesTests {
             spec.taskTemplate.networks = [NetworkAttachmentConfig(target: "inner")]
             spec.endpointSpec = EndpointSpec(ports: [PortConfig(targetPort: 80)])
         }
-        try swarm.changeNode("n1") { $0.description.featureLevel = .failover }
         try swarm.create("old", 1, [:], publish)
-        try swarm.changeNode("n1") { $0.description.featureLevel = .newest }
-        let warnings = try swarm.update("old") { $0.taskTemplate.containerSpec?.image = "v2" }
-        #expect(warnings.contains("set allow.to") && swarm.store.featureLevelInUse < .sharing)
+        try swarm.exempt("old")
+        try swarm.update("old") { $0.taskTemplate.containerSpec?.image = "v2" }
         try swarm.create("new", 1, [:], publish)
-        #expect(swarm.wanted("old")[0].egressList == nil && swarm.wanted("new")[0].egressList == "none")
-        #expect(swarm.store.featureLevelInUse == .sharing)
+        swarm.expectPending("service old can no longer connect")
+        let task = swarm.wanted("old")[0]
+        #expect(task.egressList == nil && swarm.wanted("new")[0].egressList == "none")
+        try swarm.confirmLevel()
+        #expect(swarm.wanted("old").map(\.id) == [task.id] && swarm.wanted("old")[0].egressList == "none")
     }
 }

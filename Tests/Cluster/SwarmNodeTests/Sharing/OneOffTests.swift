@@ -48,7 +48,7 @@ struct OneOffTests {
         request.isEgressOnly = true
         try swarm.submit(LeaderCommand.quarantine(parent, request).request())
         #expect(swarm.store.tasks[task.id]?.imposedRules?.allowTo == "none")
-        #expect(swarm.store.tasks[task.id]?.quarantine == nil && swarm.store.featureLevelInUse == .safeguards)
+        #expect(swarm.store.tasks[task.id]?.quarantine == nil)
         let refusal: String = swarm.refusal { try $0.submit(LeaderCommand.quarantine(task.id, request).request()) }
         #expect(refusal.contains("only for a whole service"))
         try swarm.submit(LeaderCommand.release(parent).request())

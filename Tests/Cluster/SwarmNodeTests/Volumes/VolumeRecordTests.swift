@@ -49,16 +49,15 @@ import Testing
     }
 
     @Test(arguments: [[:], ["placement.sticky": "true"]])
-    func `an upgrade records running tasks' volumes without a restart or a new level`(options: [String: String]) throws
-    {
+    func `a running task's volume that has no record gets one without a restart`(options: [String: String]) throws {
         var swarm = PlacementSwarm(nodes: 2)
-        try swarm.changeNode("n2") { $0.description.featureLevel = .automation }
         try swarm.create("db", 1, options) { $0.mount("data") }
-        let (task, level): (SwarmTask, FeatureLevel) = (try swarm.task("db"), swarm.store.featureLevelInUse)
-        #expect(swarm.store.volumes.count == 0)
-        try swarm.changeNode("n2") { $0.description.featureLevel = .newest }
+        var task = try swarm.task("db")
+        task.volumeClaims = nil
+        swarm.commit([.update(.task(task)), .remove(.resource, TrackedVolume.resourceID(of: "data"))])
+        swarm.settle()
         #expect(try swarm.task("db").id == task.id && swarm.task("db").volumeClaims?.map(\.name) == ["data"])
-        #expect(try swarm.volume().hasData && swarm.store.featureLevelInUse == max(level, .extensions))
+        #expect(try swarm.volume().hasData)
     }
 
     @Test func `a service that constraints keep apart has a volume of its own`() throws {

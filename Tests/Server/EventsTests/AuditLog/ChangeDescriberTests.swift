@@ -48,7 +48,7 @@ import Testing
 
     @Test func `the record is of what was asked, not of the feature level`() throws {
         var manager = Manager()
-        let level = try #require(try manager.store.recordingUse(of: .newest))
+        let level = try #require(try manager.store.recording(FeatureUse(level: .newest)))
         let record = try manager.apply([level, .create(.service(service))], at: 1, action: "service.rollback")
         #expect(record?.action == "service.rollback" && record?.object.id == "s1")
     }

@@ -4,22 +4,41 @@ import SwarmModel
 
 /// `swarmctl swarm features`.
 enum SwarmFeatures {
+    private static let confirmFlag: Flag = Flag("confirm", .bool, "Make the pending changes, and raise the level")
+
     static let command = Command(
-        "features", "Show the feature level of the swarm and of each node", flags: [Inspection.formatFlag]
+        "features", "Show the feature level of the swarm and of each node, and what the next level changes",
+        flags: [confirmFlag, Inspection.formatFlag]
     ) { invocation in
-        let report: JSONValue
+        var report: JSONValue
         do {
             report = try await invocation.client.json("/swarmd/features")
         } catch let error as SwarmError where error.code == .notFound {
             throw CommandFailure(
-                "the daemon at \(invocation.client.host) does not report feature levels: upgrade it, or ask a manager "
-                    + "that is upgraded")
+                "the daemon at \(invocation.client.host) does not report feature levels: connect to swarmd")
+        }
+        if invocation.isOn(confirmFlag.name) {
+            guard let changes = report["PendingChanges"]?.elements else {
+                throw CommandFailure("the daemon at \(invocation.client.host) has nothing to confirm: upgrade it first")
+            }
+            report = try JSONValue(
+                parsing: try await invocation.client.post("/swarmd/features/confirm", body: [String: String]()))
+            for change in changes { invocation.console.complain("Confirmed: \(change["Text"]?.text ?? "")") }
         }
         switch invocation.flag("format")?.trimmed ?? "" {
-        case "": invocation.console.write(text(of: report))
+        case "": invocation.console.write(text(of: report) + pendingText(of: report))
         case "json": invocation.console.print(report.compact)
         case let format: invocation.console.print(try OutputTemplate(format).render(report))
         }
+    }
+
+    private static func pendingText(of report: JSONValue) -> String {
+        let lines: [String] = (report["PendingChanges"]?.elements ?? []).map {
+            "- \($0["Text"]?.text?.printable ?? "")\n  Before that, \($0["Remedy"]?.text?.printable ?? "").\n"
+        }
+        guard !lines.isEmpty else { return "" }
+        return "\nAt feature level \(FeatureLevel.newest):\n" + lines.joined()
+            + "The level waits until an admin runs `\(PendingChange.confirmCommand)`.\n"
     }
 
     private static func text(of report: JSONValue) -> String {
@@ -29,24 +48,5 @@ enum SwarmFeatures {
             .sorted { NaturalOrder.precedes($0[1], $1[1]) }
         return "Feature level: \(cell(report["Level"]))\nLevel in use:  \(cell(report["LevelInUse"]))\n\n"
             + Table([["ID", "HOSTNAME", "STATE", "LEVEL"]] + rows).text
-    }
-}
-
-extension EngineClient {
-    private struct Features: Decodable {
-        let level: FeatureLevel
-
-        enum CodingKeys: String, CodingKey { case level = "Level" }
-    }
-
-    /// Whether every node has this level. Docker Engine has no such route, and a proxy before its socket may refuse it.
-    func supports(_ level: FeatureLevel) async throws(SwarmError) -> Bool {
-        do throws(SwarmError) {
-            let features: Features = try await get("/swarmd/features")
-            return features.level >= level
-        } catch {
-            guard [.notFound, .permissionDenied, .unimplemented].contains(error.code) else { throw error }
-            return false
-        }
     }
 }

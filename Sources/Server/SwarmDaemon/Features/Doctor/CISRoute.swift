@@ -11,7 +11,7 @@ import SwarmNode
 
 /// `GET /swarmd/doctor/cis`: collects the facts for the CIS Docker Benchmark from the store and from every node.
 enum CISRoute {
-    private static let call = NodeCall<AnyManager, EmptyObject, NodeSettings>("nodes.settings", since: .security)
+    private static let call = NodeCall<AnyManager, EmptyObject, NodeSettings>("nodes.settings")
     private static let callTimeout: Duration = .seconds(5)
     private static let totalTimeout: Duration = .seconds(60)
 

@@ -104,9 +104,7 @@ final class ClusterDoctor: Sendable {
     private func checkPaths(_ check: PathCheck, of node: ObjectID?, wait: Duration) async throws -> DifferenceTracker<
         NodePath
     > {
-        let nodes = check.store.nodes.sorted.filter {
-            $0.status.state != "down" && $0.description.featureLevel >= .balancing
-        }
+        let nodes = check.store.nodes.sorted.filter { $0.status.state != "down" }
         let managers = nodes.filter { $0.spec.role == "manager" || $0.id == check.futureManager }
         let paths = NodePath.sample(of: nodes.map(\.id), managers: managers.map(\.id))
             .filter { node == nil || $0.source == node || $0.target == node }

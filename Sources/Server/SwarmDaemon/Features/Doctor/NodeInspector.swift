@@ -14,7 +14,7 @@ import SwarmNode
 /// Reads this node's store, assignment, DNS and kernel state for a manager's cluster check. It changes nothing.
 actor NodeInspector {
     static let call = NodeCall<AnyManager, InspectionRequest, InspectionResponse>(
-        "nodes.doctor.inspect", since: .balancing)
+        "nodes.doctor.inspect")
     /// How long a manager waits for its store to reach the caller's index.
     private static let catchUpTimeout: Duration = .seconds(1)
 

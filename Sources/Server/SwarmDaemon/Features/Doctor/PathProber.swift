@@ -34,16 +34,16 @@ final class PathProber {
     }
 
     nonisolated static let listenOn = NodeCall<AnyManager, Round, ProbeAddresses.Tunnel>(
-        "nodes.paths.listen", since: .mesh)
+        "nodes.paths.listen")
     /// Returns false if the node does not have the network.
-    nonisolated static let send = NodeCall<AnyManager, Frames, Bool>("nodes.paths.send", since: .mesh)
+    nonisolated static let send = NodeCall<AnyManager, Frames, Bool>("nodes.paths.send")
     nonisolated static let listen = NodeCall<AnyManager, UInt64, ProbeAddresses>(
-        "nodes.doctor.listen", since: .balancing)
+        "nodes.doctor.listen")
     nonisolated static let probe = NodeCall<AnyManager, Probe, [ObjectID: ProbeResult]>(
-        "nodes.doctor.probe", since: .balancing)
+        "nodes.doctor.probe")
     /// Returns the size of the largest frame from each sender.
     nonisolated static let collect = NodeCall<AnyManager, UInt64, [UInt32: Int]>(
-        "nodes.doctor.collect", since: .balancing)
+        "nodes.doctor.collect")
 
     private nonisolated static let timeout: Duration = .milliseconds(1500)
     private static let maximumTargets = 32

@@ -74,11 +74,7 @@ final class ClusterPeering: DaemonFeature {
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
         guard isInUse else { return [] }
         state.peeringPorts = [HostPort(context.configuration.peerPort, "tcp")]
-        let store: ObjectStore = api.snapshot()
-        let unchecked: [Finding] = store.services.sorted
-            .compactMap(FailoverCheck(store: store, principal: .daemon).notice(about:))
-            .map { Finding.note(.policy, $0.problem, remedy: $0.remedy) }
-        return await PeerStatus.findings(api, listenError: listenError) + unchecked
+        return await PeerStatus.findings(api, listenError: listenError)
     }
 
     @concurrent nonisolated func warnings(

@@ -1,0 +1,101 @@
+package import Store
+import SwarmCore
+package import SwarmModel
+
+/// The stored objects that lack one of today's defaults. The newest feature level gives it to them.
+///
+/// A new default that could cut off something deployed gets a row in ``changes(of:)`` and a step in ``end(in:)``.
+package struct Exemptions {
+    private let store: ObjectStore
+    private let principal: Principal
+
+    /// The lists name only what `principal` may see.
+    package init(_ store: ObjectStore, for principal: Principal = .daemon) {
+        (self.store, self.principal) = (store, principal)
+    }
+
+    /// What the newest level would close or restrict. It is empty once the swarm has that level.
+    package func changes() -> [PendingChange] {
+        guard store.featureUse?.reached == nil else { return [] }
+        let services: [Service] = store.services.sorted.filter {
+            !$0.spec.isOneOff && principal.covers(stack: $0.spec.labels?[StackLabel.namespace])
+        }
+        return services.flatMap(changes(of:)) + (principal.stacks == nil ? store.nodes.sorted.compactMap(change) : [])
+    }
+
+    /// Ends every exemption, also those that only a rollback would bring back. Each node ends its own.
+    func end(in draft: inout StoreDraft) {
+        if var cluster = store.cluster, cluster.volumeOnLoss == nil {
+            cluster.volumeOnLoss = .wait
+            draft.put(.cluster(cluster))
+        }
+        for stored in store.services.sorted {
+            var service: Service = stored
+            for spec in [stored.spec, stored.previousSpec].compactMap(\.self) {
+                var version: Service = stored
+                version.spec = spec
+                if version.isIngressFirst { service.ingressFirstNetworks = [] }
+                service.editImposedRules { rules in
+                    if store.routesOnlyThroughIngress(spec) { rules.closesIngress = true }
+                    if !spec.options.failover.isEmpty { rules.checksCallers = true }
+                    if ShortNameCheck(store).contestedNames(inCertificatesOf: version) != nil {
+                        rules.omitsShortName = true
+                    }
+                }
+            }
+            if service != stored { draft.put(.service(service)) }
+        }
+    }
+
+    private func changes(of service: Service) -> [PendingChange] {
+        let name: String = service.spec.name
+        var changes: [PendingChange] = []
+        func add(_ effect: String, remedy: String) {
+            changes.append(PendingChange(subject: "service \(name)", text: "service \(name) \(effect)", remedy: remedy))
+        }
+        if let targets = FailoverCheck(store: store, principal: principal).uncheckedTargets(of: service) {
+            add(
+                "no longer reaches a peer through the failover of \(targets)",
+                remedy: "add peers:PORT to its allow.to, and to the allow-to of its stack's policy")
+        }
+        if let names = ShortNameCheck(store).contestedNames(inCertificatesOf: service) {
+            add(
+                "loses the name \(names.short) in its certificates, which could be another service's",
+                remedy: "have its clients verify \(names.full), or the URI")
+        }
+        if store.leaksThroughIngress(service) {
+            add(
+                "can no longer connect to outside addresses, because its networks are all internal",
+                remedy: "set its allow.to to what it needs, or to none")
+        }
+        if service.isIngressFirst {
+            add(
+                "has ingress as the last interface of its next tasks, not as eth0",
+                remedy: "correct its settings that name an interface, such as eth1")
+        }
+        if failsOverByDefault(service) {
+            add(
+                "waits for a lost node that has its volume, instead of starting elsewhere without its data",
+                remedy: "if it needs no data, give it volume.on-loss=start-empty")
+        }
+        return changes
+    }
+
+    private func failsOverByDefault(_ service: Service) -> Bool {
+        store.cluster?.volumeOnLoss == nil && service.spec.options.volumeOnLoss == nil
+            && store.lossPolicy(of: service) == .startEmpty && !service.spec.isGlobal
+            && store.volumes.mounts(of: service.id).contains { $0.isWritable && $0.isLocal }
+    }
+
+    private func change(of node: Node) -> PendingChange? {
+        let (name, programs): (String, [String]) = (
+            node.description.hostname ?? node.id, node.description.heldUserChains
+        )
+        guard !programs.isEmpty else { return nil }
+        return PendingChange(
+            subject: "node \(name)",
+            text: "node \(name) applies its rules in DOCKER-USER of \(programs.joined(separator: " and ")), which have "
+                + "had no effect",
+            remedy: "check that those rules admit your clients")
+    }
+}

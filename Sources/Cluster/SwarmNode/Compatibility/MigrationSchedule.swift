@@ -1,0 +1,27 @@
+import Store
+import SwarmModel
+
+/// Decides when a leader runs the ``StoreMigration``: whole before its first write, and later only to change the level.
+struct MigrationSchedule: Sendable {
+    private var hasConverted: Bool = false
+    private(set) var isDue: Bool = true
+
+    /// Must see every write of the leader.
+    mutating func note(_ commit: Commit, leadingTo store: ObjectStore) {
+        guard !isDue else { return }
+        let hasRisen: Bool = store.featureUse?.reached != nil
+        isDue = commit.changes.contains { change in
+            switch (change.after ?? change.before)?.kind {
+            case .node: true
+            case .cluster, .service, .resource: !hasRisen
+            case .task, .network, .secret, .config, nil: false
+            }
+        }
+    }
+
+    mutating func takeActions(for store: ObjectStore) -> [StoreAction] {
+        guard store.cluster != nil else { return [] }
+        defer { (hasConverted, isDue) = (true, false) }
+        return StoreMigration(store).actions(converting: !hasConverted)
+    }
+}
