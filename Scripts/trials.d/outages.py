@@ -123,8 +123,7 @@ def ordinary_faults(report: Report, ground: Ground, options: argparse.Namespace)
         ground.word("up", ground.size)
     trial.deploy()
     if released:
-        # A released daemon takes its resolver with it.
-        with trial.row("Upgrade from the release", ("failed-lookup",)):
+        with trial.row("Upgrade from the release"):
             trial.upgrade(programs)
     for kind in "Blip", "Freeze":
         for role in "worker", "leader":

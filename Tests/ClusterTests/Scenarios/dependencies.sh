@@ -24,7 +24,7 @@ mkdir -p "$CLUSTER_DIR/trees/docker-ce-cli/usr/bin"
 echo "Docker's client" >"$CLUSTER_DIR/trees/docker-ce-cli/usr/bin/docker"
 package docker-ce-cli
 package docker-ce "Depends: containerd.io, docker-ce-cli" "Conflicts: docker.io"
-install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/DEBIAN" "$root"/Scripts/package.d/{postinst,prerm,postrm}
+install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/DEBIAN" "$root"/Scripts/package.d/p{re,ost}*
 install -m 644 "$root/Scripts/package.d/triggers" "$CLUSTER_DIR/trees/swarmd/DEBIAN"
 install -D -m 755 -t "$CLUSTER_DIR/trees/swarmd/usr/lib/swarmd" "$root"/Scripts/package.d/{docker,docker-command}
 package swarmd "$(sed -n 's/^Depends: @LIBRARIES@,/Depends:/p' "$root/Scripts/package.d/control")"
@@ -88,6 +88,25 @@ install -D /dev/stdin "$CLUSTER_DIR/snap/docker" <<<$'#!/bin/sh\necho "snap $1"'
 is "a client later in PATH" "snap a b" "$(PATH=$DPKG_ROOT/usr/bin:$CLUSTER_DIR/snap "$DPKG_ROOT/usr/bin/docker" "a b")"
 apt-get remove -qq swarmd >/dev/null
 [ ! -e "$DPKG_ROOT/usr/bin/docker" ] || fail "our docker command outlived the package"
+
+# old_node VERSION ANSWER: a host whose installed client has that version, and gets that answer from its daemon.
+old_node() {
+  host
+  ln -s busybox "$DPKG_ROOT/bin/timeout"
+  install -D /dev/stdin "$DPKG_ROOT/usr/local/bin/swarmctl" <<END
+#!/bin/sh
+case \$1 in --version) echo "swarmctl version $1" ;; *) echo "$2" ;; esac
+END
+}
+for answer in "active 3" "active 0"; do
+  old_node 0.4.0 "$answer"
+  output=$(apt-get install -qq swarmd 2>&1) && fail "the package replaced a daemon of 0.4 that says '$answer'"
+  [[ $output == *"to release 0.5 first, or stop all nodes"* ]] || fail "the refusal has no way forward: $output"
+done
+for node in "0.4.0:active 1" "0.1.0:" "0.5.0:active 3"; do
+  old_node "${node%:*}" "${node#*:}"
+  apt-get install -qq swarmd >/dev/null 2>&1 || fail "the package was refused on the node $node"
+done
 
 host containerd.io
 "$root/Scripts/install-dependencies" --run-only
