@@ -1,5 +1,3 @@
-package import SwarmCore
-
 /// Whose rules a file is read by.
 package enum Dialect: Sendable {
     /// The Compose Specification of today, with everything that `docker stack deploy` takes.
@@ -77,8 +75,6 @@ package struct StackFileErrors: Error, Sendable, CustomStringConvertible {
     package var description: String {
         diagnostics.map(\.description).joined(separator: "\n") + (untold > 0 ? "\nand \(untold) more" : "")
     }
-
-    package var swarmError: SwarmError { SwarmError(.invalidArgument, description) }
 }
 
 /// Gathers what is found on the way.

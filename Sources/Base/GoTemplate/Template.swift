@@ -54,50 +54,11 @@ package struct Template: Sendable {
         return try evaluator.run()
     }
 
-    /// The header row of a table: the template rendered with each field's title, as docker does.
-    ///
-    /// `titles` names the titles; a field without one shows its own name in upper case. Functions that shape
-    /// text leave a title as it is, and `{{.Label "com.example.disk-kind"}}` is titled by the label's last word.
-    package func header(titles: [String: String] = [:]) throws(TemplateError) -> String {
-        var shaped = functions
-        for name in ["json", "title", "lower", "upper", "truncate", "pad"] {
-            shaped[name] = Function(Self.unshaped)
-        }
-        shaped[".Label"] = Function(Self.labelTitle)
-        let row = Dictionary(fields().map { ($0, TemplateValue.string(titles[$0] ?? $0.uppercased())) }) {
-            $1
-        }
-        return try Template(
-            source: source, statements: statements, functions: shaped, missingKey: .noValue
-        ).render(.map(row))
-    }
-
-    @Sendable private static func unshaped(_ arguments: [TemplateValue]) throws(TemplateError)
-        -> TemplateValue
-    {
-        arguments.first ?? .string("")
-    }
-
-    @Sendable private static func labelTitle(_ arguments: [TemplateValue]) throws(TemplateError)
-        -> TemplateValue
-    {
-        guard arguments.count == 2, case .string(let label) = arguments[1] else { return .string("") }
-        let last = label.split(separator: ".").last ?? ""
-        return .string(String(last.map { $0 == "-" || $0 == "_" ? " " : $0 }))
-    }
-
     /// The fields of the top-level value that the template names, in the order of their first mention.
     package func fields() -> [String] {
         var collector = FieldCollector()
         collector.visit(statements, dotIsRoot: true)
         return collector.names
-    }
-
-    private init(
-        source: [UInt8], statements: [Statement], functions: [String: Function], missingKey: MissingKey
-    ) {
-        (self.source, self.statements, budget) = (source, statements, .document)
-        (self.functions, self.missingKey) = (functions, missingKey)
     }
 }
 

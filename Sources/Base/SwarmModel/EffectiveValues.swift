@@ -87,35 +87,6 @@ extension ContainerSpec {
     package var effectiveStopGracePeriod: Duration { .nanoseconds(stopGracePeriod ?? 10_000_000_000) }
 }
 
-/// A health check with every number filled in.
-package struct EffectiveHealthCheck: Sendable, Equatable {
-    /// The command line, first word `CMD` or `CMD-SHELL`.
-    package var test: [String]
-    package var interval: Duration
-    package var timeout: Duration
-    package var startPeriod: Duration
-    package var startInterval: Duration
-    package var retries: Int
-}
-
-extension HealthConfig {
-    /// The check to run, inheriting from the image's; nil when there is none or it is disabled.
-    package func effective(inheriting image: HealthConfig? = nil) -> EffectiveHealthCheck? {
-        let own = test ?? []
-        let test = own.isEmpty ? image?.test ?? [] : own
-        guard let first = test.first, first != "NONE" else { return nil }
-        func duration(_ value: Int64?, _ inherited: Int64?, default fallback: Int64) -> Duration {
-            .nanoseconds([value, inherited].compactMap { $0 }.first { $0 > 0 } ?? fallback)
-        }
-        return EffectiveHealthCheck(
-            test: test, interval: duration(interval, image?.interval, default: 30_000_000_000),
-            timeout: duration(timeout, image?.timeout, default: 30_000_000_000),
-            startPeriod: duration(startPeriod, image?.startPeriod, default: 0),
-            startInterval: duration(startInterval, image?.startInterval, default: 5_000_000_000),
-            retries: [retries, image?.retries].compactMap { $0 }.first { $0 > 0 } ?? 3)
-    }
-}
-
 extension PortConfig {
     package var effectiveProtocol: String { proto.flatMap { $0.isEmpty ? nil : $0 } ?? "tcp" }
     package var isHostMode: Bool { publishMode == "host" }

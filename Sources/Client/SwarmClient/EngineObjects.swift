@@ -152,11 +152,6 @@ package struct ImageDistribution: Sendable, Decodable {
 
 /// The part of `GET /info` that commands decide by.
 package struct EngineInfo: Sendable, Decodable {
-    package struct RemoteManager: Sendable, Decodable {
-        package var nodeID: String
-        package var address: String
-        enum CodingKeys: String, CodingKey { case nodeID = "NodeID", address = "Addr" }
-    }
     package struct ClusterInfo: Sendable, Decodable {
         package var tlsInfo: TLSInfo?
         enum CodingKeys: String, CodingKey { case tlsInfo = "TLSInfo" }
@@ -166,10 +161,9 @@ package struct EngineInfo: Sendable, Decodable {
         package var nodeID: String?
         package var state: String?
         package var controlAvailable: Bool?
-        package var remoteManagers: [RemoteManager]?
         enum CodingKeys: String, CodingKey {
             case nodeID = "NodeID", state = "LocalNodeState", controlAvailable = "ControlAvailable",
-                remoteManagers = "RemoteManagers", cluster = "Cluster"
+                cluster = "Cluster"
         }
     }
     package var name: String?

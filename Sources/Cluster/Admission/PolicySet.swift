@@ -26,11 +26,6 @@ package struct PolicySet: Sendable {
         }
     }
 
-    /// Whether an admin has shared the object with one of the stacks.
-    package func isShared(_ kind: SharedKind, named name: String, withAnyOf stacks: [String]) -> Bool {
-        stacks.contains { policy(of: $0).shares(kind, name) }
-    }
-
     /// What the own policies of all other stacks share with them.
     func grants(exceptTo stack: String?) -> [String] {
         store.resources(ofKind: StackPolicy.kind).map(\.spec.name)

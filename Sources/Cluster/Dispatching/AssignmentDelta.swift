@@ -74,11 +74,6 @@ package struct AssignmentDelta: Sendable, Equatable {
 }
 
 extension Assignment {
-    /// Every item, in the order in which a reader would need them.
-    package var items: [AssignmentItem] {
-        sharedObjects + services.map { .endpoints($0) } + tasks.map { .task($0) }
-    }
-
     private var sharedObjects: [AssignmentItem] {
         networks.map { .network($0) } + secrets.map { .secret($0) } + configs.map { .config($0) }
     }

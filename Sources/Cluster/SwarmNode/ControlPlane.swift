@@ -201,8 +201,6 @@ package struct NodeFacts: Sendable, Equatable {
     /// Where containers' network namespaces are, each under its container's identifier.
     package var namespaceDirectory = ""
     package var cgroupVersion = "1"
-    package var containerdVersion = ""
-    package var runcVersion = ""
     package var runtimes = NodeRuntimes()
     /// `key=value`.
     package var labels: [String] = []

@@ -16,8 +16,6 @@ struct ConnectionFilters: Sendable {
     private let published: [ContainerPortRange]
     private let exposed: [ContainerPortRange]
 
-    var isEmpty: Bool { networks == nil && published.isEmpty && exposed.isEmpty }
-
     init(_ filters: [String: [String]]) throws(SwarmError) {
         networks = filters["network"]
         published = try Self.ranges("publish", filters)

@@ -93,7 +93,6 @@ import Testing
             if round % 3 != 0 { text += "}}" }
             guard let template = try? Template(parsing: text) else { continue }
             _ = template.fields()
-            _ = try? template.header()
             if (try? template.render(service)) != nil { rendered += 1 }
         }
         #expect(rendered > 100)

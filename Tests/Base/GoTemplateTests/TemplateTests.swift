@@ -229,11 +229,10 @@ func failure(_ text: String, _ value: TemplateValue = service, missingKey: Templ
         }
     }
 
-    @Test func `a table's header is made of the fields it names`() throws {
+    @Test func `a template lists the top-level fields that it names`() throws {
         let format = "{{.ID | lower}}\t{{.Name}}\t{{truncate .Image 3}}\t{{.Label \"com.disk-kind\"}}"
         let template = try Template(parsing: format)
         #expect(template.fields() == ["ID", "Name", "Image", "Label"])
-        #expect(try template.header(titles: ["Image": "IMAGE NAME"]) == "ID\tNAME\tIMAGE NAME\tdisk kind")
         let nested = try Template(
             parsing:
                 "{{if .A}}{{.B.C}}{{end}}{{range .D}}{{.E}}{{$.F}}{{end}}{{with .G}}{{.H}}{{else}}{{.I}}{{end}}{{(.J).K}}"

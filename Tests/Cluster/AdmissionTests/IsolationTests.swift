@@ -38,8 +38,6 @@ import Testing
         try swarm.set(StackPolicy(shared: ["config:common", "volume:common"]), for: StackPolicy.defaultName)
         #expect(swarm.refusals(using("common")) == [])
         #expect(swarm.refusals(using("bank_a")).count == 3)
-        #expect(PolicySet(swarm.store).isShared(.network, named: "common", withAnyOf: ["bank", "shop"]))
-        #expect(!PolicySet(swarm.store).isShared(.network, named: "common", withAnyOf: ["bank"]))
     }
 
     @Test mutating func `a default level keeps services outside stacks away from the objects of stacks`() throws {

@@ -29,15 +29,6 @@ extension ConfigSpec {
     }
 }
 
-extension NodeSpec {
-    package func validate() throws(SwarmError) {
-        guard ["worker", "manager"].contains(role) else { throw Rejection.engine("invalid Role: \"\(role)\"") }
-        guard ["active", "pause", "drain"].contains(availability) else {
-            throw Rejection.engine("invalid Availability: \"\(availability)\"")
-        }
-    }
-}
-
 extension NetworkSpec {
     /// Refuses bad names and address ranges that do not parse or do not hold their own gateway.
     package func validate() throws(SwarmError) {

@@ -30,7 +30,7 @@ package struct StorageIndex<Value> {
         directories[position].own.append(value)
     }
 
-    /// By the rule of ``WritableStorage/overlaps(_:ofSameService:)``. Outer directories come first.
+    /// The values whose storage is, contains or lies in `storage`. Outer directories come first.
     package func values(overlapping storage: WritableStorage, ofSameService isSameService: Bool = false)
         -> FlattenSequence<[[Value]]>
     {

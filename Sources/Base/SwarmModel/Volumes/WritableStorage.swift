@@ -56,13 +56,6 @@ package struct WritableStorage: Sendable, Hashable, CustomStringConvertible {
         let mounts: [WritableStorage] = container?.mounts?.compactMap(Self.init) ?? []
         return options.persistFile.map { mounts + [WritableStorage(persistedFile: $0)] } ?? mounts
     }
-
-    /// Whether one of the two is, or lies in, the other.
-    package func overlaps(_ other: WritableStorage, ofSameService isSameService: Bool) -> Bool {
-        guard kind == other.kind else { return false }
-        if kind == .persistedFile { return isSameService }
-        return components.starts(with: other.components) || other.components.starts(with: components)
-    }
 }
 
 extension Mount {

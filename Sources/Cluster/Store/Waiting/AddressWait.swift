@@ -12,8 +12,6 @@ package struct AddressWait: Sendable {
         (self.services, self.networks, tasks, seen) = (services, networks, store.newTasks, store.lookups)
     }
 
-    package var count: Int { tasks.count }
-
     /// The new tasks that have come since, by identifier. Nil if one that waits may get its addresses now.
     package func otherTasks(in store: ObjectStore) -> [ObjectID]? {
         let now: Lookups = store.lookups

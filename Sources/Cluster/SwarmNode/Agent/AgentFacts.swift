@@ -6,7 +6,6 @@ package struct AgentFacts: Sendable {
     /// Docker's own for `bridge`: 172.17.0.0/16.
     package static let defaultLocalSubnet = IPv4Subnet(IPv4Address(0xAC11_0000), prefixLength: 16)
     package var hostname: String
-    package var ingressAddress: IPv4Address?
     package var localSubnet: IPv4Subnet
     package var namespaceDirectory: String
     /// Of networks that end on this node; others take what the underlay carries.
@@ -21,17 +20,14 @@ package struct AgentFacts: Sendable {
     package var daemonPorts: Set<UInt32> = []
     /// The outside endpoints that had traffic before the restart.
     package var servingExternalEndpoints: Set<ObjectID> = []
-    /// The images' own health checks are known to the runtime; it reports them at start.
-    package var imageHealthChecks: Set<String> = []
 
     package init(
-        hostname: String, ingressAddress: IPv4Address? = nil,
-        localSubnet: IPv4Subnet = AgentFacts.defaultLocalSubnet,
+        hostname: String, localSubnet: IPv4Subnet = AgentFacts.defaultLocalSubnet,
         namespaceDirectory: String, mtu: Int = 1450, dataPathAddress: IPv4Address? = nil,
         dataPathPort: UInt16 = 4789
     ) {
         (self.dataPathAddress, self.dataPathPort) = (dataPathAddress, dataPathPort)
-        (self.hostname, self.ingressAddress, self.localSubnet) = (hostname, ingressAddress, localSubnet)
+        (self.hostname, self.localSubnet) = (hostname, localSubnet)
         (self.namespaceDirectory, self.mtu) = (namespaceDirectory, mtu)
     }
 

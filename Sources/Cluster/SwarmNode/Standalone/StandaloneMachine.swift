@@ -199,8 +199,6 @@ package struct StandaloneMachine: Sendable {
 
     // MARK: Queries
 
-    package func member(named name: String) -> StandaloneMember? { members.values.first { $0.name == name } }
-
     /// A network of this node by identifier, name or the beginning of its identifier that lists show: a shorter one may
     /// be another's name, like `db`.
     package func localNetwork(_ text: String) -> LocalNetwork? {

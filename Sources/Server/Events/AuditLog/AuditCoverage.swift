@@ -10,8 +10,6 @@ package struct AuditCoverage: Sendable, Equatable, Codable {
 
     package init() {}
 
-    package var isEmpty: Bool { ranges.isEmpty }
-
     package func contains(_ sequence: UInt64, of stream: String) -> Bool {
         ranges[stream]?.reversed().contains { $0.lowerBound < sequence && sequence <= $0.upperBound } ?? false
     }
