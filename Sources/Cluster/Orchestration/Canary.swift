@@ -167,18 +167,18 @@ extension Service {
     package mutating func describeCanary(at time: Timestamp, quarantined: SwarmTask? = nil) {
         guard let canary else { return }
         let steps: [CanaryStep] = spec.options.canarySteps
-        var message: String = UpdateStatus.canaryPrefix + "steps are over: waiting for its tasks to be ready"
+        var message: String = "canary steps are over: waiting for its tasks to be ready"
         var reason: StatusReason? = .canaryRunning
         if canary.isPromoted {
             (message, reason) = ("update in progress", nil)
         } else if let quarantined {
             reason = .canaryQuarantined
             message =
-                UpdateStatus.canaryPrefix + "task \(quarantined.displayName) is quarantined: holding until it is "
+                "canary task \(quarantined.displayName) is quarantined: holding until it is "
                 + "released; to abort, run swarmctl service rollback \(spec.name)"
         } else if steps.indices.contains(canary.step) {
             let step: CanaryStep = steps[canary.step]
-            message = UpdateStatus.canaryPrefix + "step \(canary.step + 1) of \(steps.count) (\(step.share)): "
+            message = "canary step \(canary.step + 1) of \(steps.count) (\(step.share)): "
             if !spec.isGlobal && spec.replicas == 0 {
                 reason = .canaryAwaitsPromotion
                 message += "\(UpdateStatus.promotionNotice), or for the service to be scaled up"

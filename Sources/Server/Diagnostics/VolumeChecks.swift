@@ -7,7 +7,7 @@ import SwarmNode
 
 /// What `swarmctl doctor` says about tracked volumes on a node of a swarm.
 ///
-/// The findings belong to the check `disk`, because older clients and managers cannot decode a new one.
+/// The findings belong to the check `disk`.
 package struct VolumeChecks {
     package static let programs: [String] = ["rsync", "restic"]
     /// For each kind of finding about single volumes.

@@ -7,7 +7,8 @@ package struct VolumeStatusList: Sendable, Equatable, Codable {
     package var volumes: [VolumeStatus] = []
     /// The host names of nodes that are not down but did not respond. Their sizes and old copies are absent.
     package var silentNodes: [String] = []
-    package var warnings: [String] = []
+    /// Always empty. A client of release 0.5 cannot decode the list without it.
+    private var warnings: [String] = []
 
     package init() {}
 

@@ -19,7 +19,7 @@ package struct Finding: Sendable, Equatable, Codable {
     package var remedy: String?
     /// The names of the nodes that a finding of the cluster check is about.
     package var nodes: [String]?
-    /// The kind of thing whose expiry it reports. That is no `Check`, because earlier clients refuse one that is new.
+    /// The kind of thing whose expiry it reports.
     package var expiry: String?
 
     package static func ok(_ check: Check, _ message: String) -> Finding {

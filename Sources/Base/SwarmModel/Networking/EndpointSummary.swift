@@ -10,8 +10,7 @@ extension PortConfig {
 ///
 /// A task needs its ingress ports only to detect that they changed, so a long list is replaced by its digest.
 extension EndpointSpec {
-    /// Longer lists of ingress ports are summarized. Releases without summaries cannot run that many ports, so they
-    /// never meet one during a rolling upgrade.
+    /// Longer lists of ingress ports are summarized.
     static let maximumCopiedPorts = 1024
     private static let summaryPrefix = "com.swarmd.ports.digest="
 

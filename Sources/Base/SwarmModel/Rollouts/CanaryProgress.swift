@@ -49,8 +49,6 @@ extension SwarmTask {
 }
 
 extension UpdateStatus {
-    /// How the message begins while a canary's steps run. Clients up to 0.3 recognize a canary by it.
-    package static let canaryPrefix: String = "canary "
     /// Part of the message while a manual step holds.
     package static let promotionNotice: String = "waiting for promotion"
     /// How the message begins after a rollback that has a ``cause``.

@@ -39,7 +39,7 @@ package struct VolumeOperation: ResourcePayload, Equatable {
         /// The volume's node and copy when the operation began. Nil for a restore to a new name.
         package var source: ObjectID?
         package var copy: VolumeCopy?
-        /// For a backup: what stays of its series; nil keeps all. Release 0.3, which knows no series, ignores it.
+        /// For a backup: what stays of its series; nil keeps all.
         package var keep: BackupRetention?
 
         package init(name: String, source: ObjectID?, copy: VolumeCopy?) {
@@ -153,7 +153,7 @@ package struct VolumeStepResult: Sendable, Equatable, Codable {
         case lasting
     }
 
-    /// For release 0.3's errors, which do not say where a command's output begins.
+    /// Replaces a stored error that does not say where a command's output begins.
     static let hiddenError: String = "the reason may quote the command's output, which needs the right to read logs"
 
     package var error: String?

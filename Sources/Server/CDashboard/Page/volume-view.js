@@ -43,10 +43,10 @@ function choices(page, loss, backups = []) {
 }
 
 /** @param {any} list The response of /swarmd/volumes. @param {string} [shown] An error to leave out. */
-function warnings({ Volumes: [volume], SilentNodes, Warnings }, shown) {
+function warnings({ Volumes: [volume], SilentNodes }, shown) {
   const { FailedMove: move, FailedBackup: backup, FailedVerification: verification, Notes = [] } = volume;
   return [
-    unmanagedStates[volume.State], ...Notes, ...Warnings,
+    unmanagedStates[volume.State], ...Notes,
     ...Object.entries({ move, backup, verification })
       .map(([noun, attempt]) => attempt && attempt.Error !== shown && `The last ${noun} failed: ${attempt.Error}`),
     SilentNodes.length > 0 && `No response from ${SilentNodes.join(", ")}, so sizes and copies may be missing.`,

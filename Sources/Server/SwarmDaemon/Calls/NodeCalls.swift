@@ -57,8 +57,7 @@ final class NodeCalls {
 
     /// Calls each node, this one too, and returns a result for each. Nodes that are down are called last.
     ///
-    /// A node of a release without the call fails with `unimplemented`. One call takes at most `timeout`, and all
-    /// together at most `totalTimeout`.
+    /// One call takes at most `timeout`, and all together at most `totalTimeout`.
     nonisolated func callAll<Request, Response>(
         _ call: NodeCall<AnyManager, Request, Response>, on nodes: [ObjectID], timeout: Duration,
         totalTimeout: Duration,

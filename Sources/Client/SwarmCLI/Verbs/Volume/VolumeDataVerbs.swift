@@ -37,7 +37,7 @@ enum VolumeDataVerbs {
         let silent: [String] = list.silentNodes.map { "node \($0) did not respond: its sizes and copies are not shown" }
         let mounts: [MountVerdict] = list.volumes.flatMap { $0.mounts ?? [] }
         let risks: [String] = mounts.flatMap(\.warnings) + list.volumes.flatMap { $0.notes ?? [] }
-        warn(list.warnings + silent + (format == nil && !isQuiet ? risks : []), invocation)
+        warn(silent + (format == nil && !isQuiet ? risks : []), invocation)
     }
 
     private static let move: Command = Command(
