@@ -6,8 +6,7 @@ package import SwarmCore
 /// value by its property's name: `spec.options.restartMaxDelay`.
 package struct ServiceOptionTable: Sendable {
     package let drainTimeout = ServiceOption<Duration?>(
-        "drain.timeout", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil,
-        scope: .policy,
+        "drain.timeout", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil, scope: .policy,
         help: "Longest wait for open connections before the stop signal (default: the stop grace period)")
 
     package let drainMin = ServiceOption<Duration?>(
@@ -19,8 +18,7 @@ package struct ServiceOptionTable: Sendable {
         help: "Command to run in a task before its stop signal")
 
     package let readyHTTP = ServiceOption<HTTPProbeTarget?>(
-        "ready.http", .optional(.text("port/path", "PORT/PATH, such as 8080/ready")), default: nil,
-        scope: .version,
+        "ready.http", .optional(.text("port/path", "PORT/PATH, such as 8080/ready")), default: nil, scope: .version,
         help: "Send traffic to a task only while a GET of PORT/PATH returns 2xx or 3xx")
 
     package let readyTCP = ServiceOption<UInt16?>(
@@ -32,13 +30,11 @@ package struct ServiceOptionTable: Sendable {
         help: "Send traffic to a task only while this command succeeds in it")
 
     package let readyInterval = ServiceOption<Duration>(
-        "ready.interval", .duration(.milliseconds(100) ... .seconds(3600)), default: .seconds(1),
-        scope: .version,
+        "ready.interval", .duration(.milliseconds(100) ... .seconds(3600)), default: .seconds(1), scope: .version,
         help: "Time between readiness probes")
 
     package let readyTimeout = ServiceOption<Duration>(
-        "ready.timeout", .duration(.milliseconds(100) ... .seconds(600)), default: .seconds(2),
-        scope: .version,
+        "ready.timeout", .duration(.milliseconds(100) ... .seconds(600)), default: .seconds(2), scope: .version,
         help: "Longest time that one readiness probe may take")
 
     package let readyFailures = ServiceOption<Int>(
@@ -46,21 +42,19 @@ package struct ServiceOptionTable: Sendable {
         help: "Failed probes in a row that take a task out of traffic")
 
     package let readyIgnorePorts = ServiceOption<[TaskPort]>(
-        "ready.ignore-ports", .list("ports such as 443 or 53/udp", maximum: 64), default: [],
-        scope: .policy, help: "Do not check that tasks listen on these target ports")
+        "ready.ignore-ports", .list("ports such as 443 or 53/udp", maximum: 64), default: [], scope: .policy,
+        help: "Do not check that tasks listen on these target ports")
 
     package let healthHTTP = ServiceOption<HTTPProbeTarget?>(
-        "health.http", .optional(.text("port/path", "PORT/PATH, such as 8080/health")), default: nil,
-        scope: .version, replacesTasks: true,
-        help: "Check health without a process: a GET of PORT/PATH must return 2xx or 3xx")
+        "health.http", .optional(.text("port/path", "PORT/PATH, such as 8080/health")), default: nil, scope: .version,
+        replacesTasks: true, help: "Check health without a process: a GET of PORT/PATH must return 2xx or 3xx")
 
     package let healthTCP = ServiceOption<UInt16?>(
-        "health.tcp", .optional(.number(1...65_535, name: "port")), default: nil,
-        scope: .version, replacesTasks: true, help: "Check health without a process: this port must accept connections")
+        "health.tcp", .optional(.number(1...65_535, name: "port")), default: nil, scope: .version, replacesTasks: true,
+        help: "Check health without a process: this port must accept connections")
 
     package let primaryHTTP = ServiceOption<HTTPProbeTarget?>(
-        "primary.http", .optional(.text("port/path", "PORT/PATH, such as 8008/primary")), default: nil,
-        scope: .version,
+        "primary.http", .optional(.text("port/path", "PORT/PATH, such as 8008/primary")), default: nil, scope: .version,
         help: "Send the service's traffic only to the task in which a GET of PORT/PATH returns 2xx or 3xx")
 
     package let primaryCommand = ServiceOption<String?>(
@@ -68,16 +62,15 @@ package struct ServiceOptionTable: Sendable {
         help: "Send the service's traffic only to the task in which this command succeeds")
 
     package let primaryInterval = ServiceOption<Duration?>(
-        "primary.interval", .optional(.duration(.milliseconds(100) ... .seconds(60))), default: nil,
-        scope: .version, help: "Time between the probes for the primary (default 500ms; 1s with a command)")
+        "primary.interval", .optional(.duration(.milliseconds(100) ... .seconds(60))), default: nil, scope: .version,
+        help: "Time between the probes for the primary (default 500ms; 1s with a command)")
 
     package let primaryHandOver = ServiceOption<String?>(
         "primary.hand-over", .optional(.command), default: nil, scope: .policy,
         help: "Command to run in the primary before it is replaced, and again until another task has the role")
 
     package let updateDeadline = ServiceOption<Duration?>(
-        "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600),
-        scope: .policy,
+        "update.deadline", .durationOrOff(maximum: .seconds(7 * 24 * 3600)), default: .seconds(600), scope: .policy,
         help: "An update without progress for this long takes its failure action")
 
     package let updateRequireListening = ServiceOption(
@@ -135,13 +128,11 @@ package struct ServiceOptionTable: Sendable {
         help: "Leave this share of new connections without an answer")
 
     package let faultFor = ServiceOption<Duration>(
-        "fault.for", .duration(.seconds(1) ... .seconds(7 * 24 * 3600)), default: .seconds(600),
-        scope: .policy,
+        "fault.for", .duration(.seconds(1) ... .seconds(7 * 24 * 3600)), default: .seconds(600), scope: .policy,
         help: "How long injected resets and drops last")
 
     package let autoscaleMin = ServiceOption<UInt64>(
-        "autoscale.min", .number(1...30_000), default: 1, scope: .policy,
-        help: "Fewest replicas when autoscaling")
+        "autoscale.min", .number(1...30_000), default: 1, scope: .policy, help: "Fewest replicas when autoscaling")
 
     package let autoscaleMax = ServiceOption<UInt64?>(
         "autoscale.max", .optional(.number(1...30_000)), default: nil, scope: .policy,
@@ -168,8 +159,7 @@ package struct ServiceOptionTable: Sendable {
         help: "How much of the query's result one task should handle")
 
     package let autoscaleInterval = ServiceOption<Duration>(
-        "autoscale.interval", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(15),
-        scope: .policy,
+        "autoscale.interval", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(15), scope: .policy,
         help: "Time between the autoscaler's evaluations")
 
     package let autoscaleTolerance = ServiceOption<Share>(
@@ -177,13 +167,11 @@ package struct ServiceOptionTable: Sendable {
         scope: .policy, help: "Do not scale while a metric is this close to its target")
 
     package let autoscaleUpWindow = ServiceOption<Duration>(
-        "autoscale.up-window", .duration(.zero ... .seconds(24 * 3600)), default: .zero,
-        scope: .policy,
+        "autoscale.up-window", .duration(.zero ... .seconds(24 * 3600)), default: .zero, scope: .policy,
         help: "Scale up only after the load has been high for this long")
 
     package let autoscaleDownWindow = ServiceOption<Duration>(
-        "autoscale.down-window", .duration(.zero ... .seconds(24 * 3600)), default: .seconds(300),
-        scope: .policy,
+        "autoscale.down-window", .duration(.zero ... .seconds(24 * 3600)), default: .seconds(300), scope: .policy,
         help: "Scale down only after the load has been low for this long")
 
     package let autoscaleUpStep = ServiceOption<UInt64?>(
@@ -211,18 +199,17 @@ package struct ServiceOptionTable: Sendable {
         help: "Send these shares of new connections to the service of the same name in peers, such as west:20%")
 
     package let apiScrapePort = ServiceOption<UInt64?>(
-        "api.scrape-port", .optional(.number(1...65_535)), default: nil, scope: .version,
-        replacesTasks: true, help: "Serve other tasks' metrics to a Prometheus on this port of the task's loopback")
+        "api.scrape-port", .optional(.number(1...65_535)), default: nil, scope: .version, replacesTasks: true,
+        help: "Serve other tasks' metrics to a Prometheus on this port of the task's loopback")
 
     package let apiRole = ServiceOption<Role?>(
-        "api.role", .optional(.choice()), default: nil,
-        scope: .protection("its API socket now has the role admin"), replacesTasks: true,
+        "api.role", .optional(.choice()), default: nil, scope: .protection("its API socket now has the role admin"),
+        replacesTasks: true,
         help: "Role of the tasks on a mounted API socket: viewer, deployer, operator, admin or alerter (default admin)")
 
     package let apiStacks = ServiceOption<[String]>(
-        "api.stacks", .stackNames, default: [],
-        scope: .protection("its API socket now reaches every stack"), replacesTasks: true,
-        help: "Limit the role on a mounted API socket to these stacks")
+        "api.stacks", .stackNames, default: [], scope: .protection("its API socket now reaches every stack"),
+        replacesTasks: true, help: "Limit the role on a mounted API socket to these stacks")
 
     package let placementStrategy = ServiceOption<PlacementStrategy>(
         "placement.strategy", .choice(), default: .spread, scope: .policy,
@@ -247,21 +234,18 @@ package struct ServiceOptionTable: Sendable {
         help: "Waiting tasks with a higher priority get room first; below 0, they can be preempted")
 
     package let rebalance = ServiceOption(
-        "rebalance", .bool, default: false, scope: .policy,
-        help: "Move running tasks to nodes that join or return")
+        "rebalance", .bool, default: false, scope: .policy, help: "Move running tasks to nodes that join or return")
 
     package let cronSchedule = ServiceOption<String?>(
         "cron.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 5m", maximumBytes: 512)),
-        default: nil, scope: .policy,
-        help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
+        default: nil, scope: .policy, help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
 
     package let cronTimezone = ServiceOption<String>(
         "cron.timezone", .line("zone", "a time zone such as Europe/Berlin", maximumBytes: 64), default: "UTC",
         scope: .policy, help: "Time zone of the schedule, such as Europe/Berlin")
 
     package let cronAfter = ServiceOption<[JobParent]>(
-        "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [],
-        scope: .policy,
+        "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], scope: .policy,
         help: "Run the job when all of these jobs have succeeded for the same scheduled time")
 
     package let cronAlerts = ServiceOption(
@@ -273,13 +257,11 @@ package struct ServiceOptionTable: Sendable {
         help: "If an earlier run is still active: forbid, allow or replace")
 
     package let cronDeadline = ServiceOption(
-        "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil,
-        scope: .policy,
+        "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .policy,
         help: "Do not start a run later than this after its scheduled time")
 
     package let cronTimeout = ServiceOption(
-        "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil,
-        scope: .policy,
+        "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .policy,
         help: "Stop and fail a run that takes longer than this")
 
     package let cronHistory = ServiceOption<Int>(
@@ -290,13 +272,11 @@ package struct ServiceOptionTable: Sendable {
         "cron.suspend", .bool, default: false, scope: .policy, help: "Start runs only on request")
 
     package let runOf = ServiceOption<String?>(
-        "run.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil,
-        scope: .version, replacesTasks: true, help: "Set by `service run`: the job is a one-off command of this service"
-    )
+        "run.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil, scope: .version,
+        replacesTasks: true, help: "Set by `service run`: the job is a one-off command of this service")
 
     package let restartMaxDelay = ServiceOption(
-        "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil,
-        scope: .policy,
+        "restart.max-delay", .durationOrOff(maximum: .seconds(24 * 3600)), default: nil, scope: .policy,
         help: "Double the restart delay after each short run, up to this limit")
 
     package let rescheduleAfter = ServiceOption<Duration?>(
@@ -320,8 +300,7 @@ package struct ServiceOptionTable: Sendable {
         help: "If the node with a task's volume is lost: wait, start-empty or restore (default: the swarm's setting)")
 
     package let volumeSingleWriter = ServiceOption(
-        "volume.single-writer", .bool, default: false,
-        scope: .protection("a second task can write to its volumes"),
+        "volume.single-writer", .bool, default: false, scope: .protection("a second task can write to its volumes"),
         help: "Let no second task write to a volume while one of the service's tasks does")
 
     package let volumeWaitFor = ServiceOption<[String]>(
@@ -330,8 +309,8 @@ package struct ServiceOptionTable: Sendable {
         help: "Start no task while one of these older services of the stack exists and mounts the same storage")
 
     package let volumeMaxAge = ServiceOption<Duration?>(
-        "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil,
-        scope: .policy, help: "With volume.on-loss=restore, wait if the newest backup is older")
+        "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil, scope: .policy,
+        help: "With volume.on-loss=restore, wait if the newest backup is older")
 
     package let backupTarget = ServiceOption<String?>(
         "backup.target", .optional(.line("name", "the name of a backup target", maximumBytes: 64)), default: nil,
@@ -356,8 +335,8 @@ package struct ServiceOptionTable: Sendable {
         help: "Command to run in the task, whose output is the backup, such as pg_dumpall")
 
     package let backupMaxPause = ServiceOption<Duration>(
-        "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60),
-        scope: .policy, help: "A backup fails instead of pausing the tasks for longer than this")
+        "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60), scope: .policy,
+        help: "A backup fails instead of pausing the tasks for longer than this")
 
     package let backupStaging = ServiceOption(
         "backup.staging", .bool, default: true, scope: .policy,
@@ -373,8 +352,8 @@ package struct ServiceOptionTable: Sendable {
         help: "Command that must pass on the restored data, in place of the health check")
 
     package let backupVerifyTimeout = ServiceOption<Duration>(
-        "backup.verify-timeout", .duration(VolumeVerification.timeouts), default: .seconds(300),
-        scope: .policy, help: "How long the restored data has to pass its check")
+        "backup.verify-timeout", .duration(VolumeVerification.timeouts), default: .seconds(300), scope: .policy,
+        help: "How long the restored data has to pass its check")
 
     package let persistFile = ServiceOption<String?>(
         "persist.file", .optional(.filePath), default: nil,
@@ -391,8 +370,8 @@ package struct ServiceOptionTable: Sendable {
         help: "Add devices of the node to the containers")
 
     package let containerRuntime = ServiceOption<String?>(
-        "container.runtime", .optional(.runtimeName), default: nil, scope: .version,
-        replacesTasks: true, help: "Run the containers with this runtime, on the nodes that have it")
+        "container.runtime", .optional(.runtimeName), default: nil, scope: .version, replacesTasks: true,
+        help: "Run the containers with this runtime, on the nodes that have it")
 
     package let containerCDIDevices = ServiceOption(
         "container.cdi-devices", .deviceClaims, default: [], scope: .version, replacesTasks: true,
@@ -429,8 +408,7 @@ package struct ServiceOptionTable: Sendable {
         help: "The partner starts and serves without this sidecar, which shares the partner's /etc/resolv.conf")
 
     package let containerShmSize = ServiceOption(
-        "container.shm-size", .bytes, default: 64 << 20, scope: .version, replacesTasks: true,
-        help: "Size of /dev/shm")
+        "container.shm-size", .bytes, default: 64 << 20, scope: .version, replacesTasks: true, help: "Size of /dev/shm")
 }
 
 extension ServiceOptionTable {
