@@ -4,8 +4,6 @@ import SwarmCore
 /// The one record that says what else there must be: a lost row is noticed, not only a changed one.
 struct LogState: Equatable {
     static let formatVersion: UInt8 = 3
-    /// From which version on there is a ``round``.
-    private static let roundVersion: UInt8 = 2
     var hardState = HardState()
     var lastIndex: LogIndex = 0
     /// Writes of this round of the tail come on top (``LogTail``).
@@ -59,10 +57,9 @@ extension LogState {
             defer { rest = rest.dropFirst(8) }
             return rest.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
         }
-        guard let version = rest.popFirst(), (1...Self.formatVersion).contains(version),
+        guard rest.popFirst() == Self.formatVersion,
             let term = number(), let hasVote = rest.popFirst(), hasVote <= 1, let vote = number(), let last = number(),
-            let round = version < Self.roundVersion ? 0 : number(),
-            let carried = version < Self.formatVersion ? 0 : number()
+            let round = number(), let carried = number()
         else { return nil }
         hardState = HardState(term: term, vote: hasVote == 1 ? vote : nil)
         (lastIndex, self.round, carriedIndex) = (last, round, carried)

@@ -57,14 +57,13 @@ extension SQLiteLogStorage {
         SnapshotFile.removeAll(of: path, but: beingWritten.union(state.snapshot.map { [$0.generation] } ?? []))
     }
 
-    /// Puts a copy under the key of now in the place of the image in force, if that lies under an older one or, as
-    /// `former` says, under none.
+    /// Puts a copy under the key of now in the place of the image in force, if that lies under an older one.
     ///
     /// - Returns: the head that is to be stored; nil when nothing has changed.
-    func rewriteImage(from former: RecordSeal? = nil) throws(SwarmError) -> StoredSnapshot? {
+    func rewriteImage() throws(SwarmError) -> StoredSnapshot? {
         guard let head = state.snapshot else { return nil }
-        let old = SnapshotFile(head: head, seal: former ?? imageSeal)
-        if former == nil, try !old.isSealedWithOlderKey() { return nil }
+        let old = SnapshotFile(head: head, seal: imageSeal)
+        guard try old.isSealedWithOlderKey() else { return nil }
         let new = try beginSnapshot(
             index: head.index, term: head.term, configuration: head.configuration, byteCount: head.byteCount)
         defer { abandon(new) }

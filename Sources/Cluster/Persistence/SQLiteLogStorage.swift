@@ -35,7 +35,7 @@ package final class SQLiteLogStorage {
     var mustEmptyJournal = false
     private var isOpen = false
 
-    /// Opens the file or makes it; one that was written without rings is sealed first.
+    /// Opens the file or makes it.
     ///
     /// - Parameters:
     ///   - log: of purpose `.raftLog`, primary key first.
@@ -91,7 +91,7 @@ package final class SQLiteLogStorage {
                 + "ORDER BY log_index",
             [Self.value(last), Self.value(rowsThrough)]
         ) { row throws(SwarmError) in
-            let entry = try self.entry(row, entrySeal)
+            let entry = try self.entry(row)
             guard entry.index == last + 1 else { throw damaged("entry \(last + 1)", "it is missing") }
             last = entry.index
             recovered.entries.append(entry)
@@ -148,7 +148,7 @@ package final class SQLiteLogStorage {
     // MARK: The tail
 
     /// What is stored, the tail on top of the file.
-    func takeUp() throws(SwarmError) {
+    private func takeUp() throws(SwarmError) {
         state = try readState()
         (rowsThrough, recent) = (state.lastIndex, [])
         tail.begin(round: state.round, isFolded: false)
@@ -211,7 +211,7 @@ package final class SQLiteLogStorage {
             try write { () throws(SwarmError) in
                 try connection.execute("DELETE FROM log_entry WHERE log_index <= ?", [Self.value(next.snapshotIndex)])
                 try connection.execute("DELETE FROM log_entry WHERE log_index > ?", [Self.value(kept)])
-                if former == nil { for entry in later { try Self.insert(entry, into: connection, entrySeal) } }
+                if former == nil { for entry in later { try insert(entry) } }
                 try writeState(stored)
             }
         } catch {
@@ -224,12 +224,12 @@ package final class SQLiteLogStorage {
         if next.snapshot != formerSnapshot { removeGarbage() }
     }
 
-    static func insert(_ entry: Entry, into connection: SQLiteConnection, _ seal: RecordSeal) throws(SwarmError) {
+    private func insert(_ entry: Entry) throws(SwarmError) {
         try connection.execute(
             "INSERT INTO log_entry VALUES (?, ?, ?, ?)",
             [
                 Self.value(entry.index), Self.value(entry.term), .integer(Int64(entry.kind.rawValue)),
-                .blob(seal.close(entry.payload, at: Self.place(of: entry))),
+                .blob(entrySeal.close(entry.payload, at: Self.place(of: entry))),
             ])
     }
 
@@ -267,10 +267,8 @@ package final class SQLiteLogStorage {
         if mustEmptyJournal, (try? connection.emptyJournal()) != nil { mustEmptyJournal = false }
     }
 
-    func writeState(_ state: LogState) throws(SwarmError) { try Self.write(state, to: connection, entrySeal) }
-
-    static func write(_ state: LogState, to connection: SQLiteConnection, _ seal: RecordSeal) throws(SwarmError) {
-        let record = seal.close(state.encoded(), at: LogState.place)
+    func writeState(_ state: LogState) throws(SwarmError) {
+        let record = entrySeal.close(state.encoded(), at: LogState.place)
         try connection.execute("INSERT OR REPLACE INTO log_state VALUES (1, ?)", [.blob(record)])
     }
 
@@ -286,13 +284,13 @@ package final class SQLiteLogStorage {
     }
 
     /// From a row of index, term, kind and record.
-    func entry(_ row: [SQLiteConnection.Value], _ seal: RecordSeal) throws(SwarmError) -> Entry {
+    func entry(_ row: [SQLiteConnection.Value]) throws(SwarmError) -> Entry {
         guard case .integer(let index) = row[0] else { throw damaged("log", "a row is malformed") }
         guard case .integer(let term) = row[1], case .integer(let number) = row[2], case .blob(let record) = row[3],
             let kind = UInt8(exactly: number).flatMap(Entry.Kind.init(rawValue:))
         else { throw damaged("entry \(index)", "its kind is unknown") }
         var entry = Entry(term: Term(bitPattern: term), index: LogIndex(bitPattern: index), kind: kind)
-        entry.payload = try seal.open(record, at: Self.place(of: entry))
+        entry.payload = try entrySeal.open(record, at: Self.place(of: entry))
         return entry
     }
 

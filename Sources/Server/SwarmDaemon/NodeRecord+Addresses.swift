@@ -60,8 +60,8 @@ extension NodeRecord {
     private static func update(
         _ asked: inout AskedAddress?, _ address: inout String, _ machine: MachineAddresses
     ) -> Duration? {
+        guard var wanted = asked else { return nil }
         let inUse = HostAndPort.host(of: address)
-        var wanted = asked ?? AskedAddress(recalling: inUse, on: machine)
         let host = wanted.choose(on: machine, inUse: inUse)
         asked = wanted
         guard host != inUse else { return nil }
@@ -91,12 +91,6 @@ struct AskedAddress: Codable, Sendable, Equatable {
 
     init(_ host: String, on machine: MachineAddresses) {
         (self.host, interface) = (host, machine.interface(of: host))
-    }
-
-    /// From a record that only says what was in use: what is gone by now was the machine's own.
-    init(recalling host: String, on machine: MachineAddresses) {
-        self.init(host, on: machine)
-        if !machine.has(host) { interface = "" }
     }
 
     /// What to use now; it stays as it is while the interface has no address.

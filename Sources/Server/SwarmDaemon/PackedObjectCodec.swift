@@ -1,9 +1,8 @@
-import FoundationEssentials
 import Store
 import SwarmCore
 import SwarmNode
 
-/// The log's format: the API's types, packed (decision 24). It also reads entries and snapshots in JSON.
+/// The log's format: the API's types, packed (decision 24).
 struct PackedObjectCodec: ObjectCodec {
     func encode(_ transaction: Transaction) -> [UInt8] { pack { try Packed.encode(transaction) } }
     func encode(_ store: ObjectStore) -> [UInt8] {
@@ -23,8 +22,7 @@ struct PackedObjectCodec: ObjectCodec {
 
     private func decode<Value: Decodable>(_ bytes: [UInt8], _ what: String) throws(SwarmError) -> Value {
         do {
-            return Packed.isPacked(bytes)
-                ? try Packed.decode(Value.self, from: bytes) : try JSONDecoder().decode(Value.self, from: Data(bytes))
+            return try Packed.decode(Value.self, from: bytes)
         } catch let newerFormat as SwarmError {
             throw newerFormat
         } catch {

@@ -212,24 +212,30 @@ import Testing
         }
         #expect(throws: SwarmError.self) { try Rings.storage(scratch.database, Rings.second).recover() }
         let storage = try Rings.storage(scratch.database, Rings.second, Rings.first)
-        try storage.reseal()
+        var progress = Resealing()
+        while try storage.resealSome(&progress) {}
         let state = try Rings.storage(scratch.database, Rings.second).recover()
         #expect(state.entries == Batches.entries(3...201))
         #expect(state.snapshot == image)
         #expect(throws: SwarmError.self) { try Rings.storage(scratch.database, Rings.first).recover() }
     }
 
-    @Test func `a clear file is sealed as a whole when it is opened with a key`() throws {
-        let scratch = Scratch()
-        do {
-            let storage = try SQLiteLogStorage(path: scratch.database)
-            try storage.persist(Batches.batch(1, Batches.entries(1...200), term: 1))
-            try storage.saveSnapshot(index: 2, term: 1, configuration: nil, image: [1, 2, 3])
+    @Test func `a layout that no release wrote is refused and kept`() throws {
+        let clear = Scratch()
+        let unknown = Scratch()
+        try SQLiteLogStorage(path: clear.database).persist(Batches.batch(1, Batches.entries(1...3), term: 1))
+        try SQLiteConnection(path: unknown.database).execute("CREATE TABLE entry (log_index, payload)")
+        for scratch in [clear, unknown] {
+            let before = Files.read(scratch.database)
+            let error = #expect(throws: SwarmError.self) { try Rings.storage(scratch.database, Rings.first) }
+            #expect(error?.message.contains("release") == true)
+            #expect(Files.read(scratch.database) == before)
         }
-        let before = try SQLiteLogStorage(path: scratch.database).recover()
-        #expect(try Rings.storage(scratch.database, Rings.first).recover() == before)
-        #expect(throws: SwarmError.self) { try SQLiteLogStorage(path: scratch.database) }
-        // A clear record in a sealed file is a forgery.
+    }
+
+    @Test func `a clear record in a sealed file is refused`() throws {
+        let scratch = Scratch()
+        try Rings.storage(scratch.database, Rings.first).persist(Batches.batch(1, Batches.entries(1...3), term: 1))
         let clear = RecordSeal(path: "", ring: nil).close([1], at: SQLiteLogStorage.place(of: Batches.entry(3)))
         try SQLiteConnection(path: scratch.database).execute(
             "UPDATE log_entry SET record = ? WHERE log_index = 3", [.blob(clear)])

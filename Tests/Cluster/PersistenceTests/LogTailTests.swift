@@ -189,14 +189,6 @@ import Testing
         withExtendedLifetime(storage) {}
     }
 
-    @Test func `a clear tail that a crash left is sealed with the rest`() throws {
-        let (scratch, copy) = (Scratch(in: "/dev/shm"), Scratch(in: "/dev/shm"))
-        let storage = try SQLiteLogStorage(path: scratch.database)
-        try storage.persist(Batches.batch(1, Batches.entries(1...3), term: 1))
-        #expect(try Remains(scratch).recovered(in: copy).get() == storage.recover())
-        #expect(Files.read(copy.tail).isEmpty)
-    }
-
     @Test func `a long tail goes into the file, and a closed log has none`() throws {
         let scratch = Scratch(in: "/dev/shm")
         let limit = 8 << 20

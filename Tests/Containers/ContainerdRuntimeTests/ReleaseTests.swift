@@ -273,34 +273,6 @@ private func endUnseen(_ runtime: ContainerdRuntimeService) async throws -> Cont
         }
     }
 
-    @Test func `the migration divides a task's record that is in one file`() async throws {
-        try await withRuntime { runtime, configuration in
-            let server = request(["sleep", "1000"]) { $0.env = ["MARK=MARKOLD"] }
-            try await runtime.create(server)
-            let file = configuration.dataDirectory + "/containers/\(server.id)/record.json"
-            let whole = try #require(await runtime.table[server.id].record)
-            try JSONEncoder().encode(whole).write(to: URL(filePath: file))
-            try FileManager.default.removeItem(atPath: configuration.runDirectory + "/private/" + server.id)
-            try await withHeir(configuration) { heir in
-                let environment = try await heir.inspect(server.id).environment
-                #expect(environment.contains("MARK=MARKOLD"))
-            }
-            // An interrupted attempt has written the private half.
-            let half = configuration.runDirectory + "/private/" + server.id
-            try FileManager.default.createDirectory(atPath: half, withIntermediateDirectories: true)
-            try whole.writePrivate(to: half + "/record.json")
-            let migration = ContainerMigration(
-                dataDirectory: configuration.dataDirectory, runDirectory: configuration.runDirectory,
-                logger: Logger(label: "test"))
-            for _ in 0..<2 { try migration.divideRecords() }
-            #expect(try found("MARKOLD", below: configuration.dataDirectory + "/containers") == [])
-            try await withHeir(configuration) { heir in
-                let environment = try await heir.inspect(server.id).environment
-                #expect(environment.contains("MARK=MARKOLD"))
-            }
-        }
-    }
-
     /// Files below `directory` that hold `mark`.
     private func found(_ mark: String, below directory: String) throws -> [String] {
         let files = try FileManager.default.subpathsOfDirectory(atPath: directory)

@@ -137,22 +137,6 @@ private func machine(_ interfaces: KeyValuePairs<String, String>, preferred: Str
         #expect(throws: SwarmError.self) { try node(advertise: advertise, dataPath: dataPath, on: office) }
     }
 
-    @Test func `a record of an earlier version is read, and what is gone is followed`() throws {
-        let text = """
-            {"nodeID":"n1","advertiseAddress":"10.0.0.5:2377","listenAddress":"0.0.0.0:2377",
-            "dataPathAddress":"10.0.0.5","dataPathPort":4789,"isFounder":true,"epoch":0,"isForced":false,"incarnation":7,"sealedGossipKeys":[],
-            "peers":[{"nodeID":"n2","addresses":["10.0.0.7:2377"],"gossipAddress":"10.0.0.7:7946","isManager":true}]}
-            """
-        var record = try JSONDecoder().decode(NodeRecord.self, from: Data(text.utf8))
-        #expect(record.peerDataPaths == [:])
-        record.follow(machine(["eth0": "192.0.2.5"]))
-        #expect(inUse(record) == ["0.0.0.0:2377", "192.0.2.5:2377", "192.0.2.5"])
-        record = try JSONDecoder().decode(NodeRecord.self, from: JSONEncoder().encode(record))
-        #expect(record.follow(machine(["docker0": "172.17.0.1"])) == nil, "it has an interface from now on")
-        record.follow(office)
-        #expect(inUse(record) == ["0.0.0.0:2377", "10.0.0.5:2377", "10.0.0.5"])
-    }
-
     @Test func `what gossip told of the peers lies on disk under this node's key alone`() throws {
         let path = FileManager.default.temporaryDirectory.path + "/record-\(UInt64.random(in: 0 ... .max)).json"
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -1,6 +1,5 @@
 import Foundation
 import Logging
-import Persistence
 import SwarmCore
 import Testing
 
@@ -37,10 +36,6 @@ import Testing
         try write(record, to: "containers/c/record.json")
         try write("line", to: "containers/c/log")
         try write("{}", to: "swarm/node.json")
-        let connection = try SQLiteConnection(path: directory.path + "/swarm/raft.db")
-        try connection.execute("CREATE TABLE entry (log_index, term, kind, payload, checksum)")
-        try connection.execute("CREATE TABLE hard_state (term, vote, checksum)")
-        try connection.execute("CREATE TABLE snapshot (log_index, term, image, checksum)")
     }
 
     @Test func `the next start completes a migration that was interrupted after any step`() throws {
@@ -51,7 +46,6 @@ import Testing
             for step in migration.steps { try step.run() }
             #expect(text(of: "docker-user-held") == Self.allTables)
             #expect(text(of: "containers/c/log") == nil && text(of: "containers/c/c-json.log.100") == "line")
-            #expect(throws: Never.self) { try SQLiteLogStorage(path: self.directory.path + "/swarm/raft.db") }
         }
     }
 

@@ -44,6 +44,6 @@ package enum Packed {
         return unsafe unsafeBitCast(value, to: type)
     }
 
-    /// Whether the bytes are meant to be packed; what was written before this form is JSON, and begins with a brace.
+    /// Whether the bytes begin as a packed value does.
     package static func isPacked(_ bytes: [UInt8]) -> Bool { bytes.first.map { Tag(rawValue: $0) != nil } ?? false }
 }

@@ -4,7 +4,7 @@ import HostSystem
 package import Logging
 package import SwarmCore
 
-/// The steps of the node's migration that convert containers' files. The containers may be running.
+/// The step of the node's migration that converts containers' logs. The containers may be running.
 package struct ContainerMigration {
     /// The keeper goes on rotating a running container's log, and renames each file over the next higher number.
     private static let ageGap = 100
@@ -17,18 +17,6 @@ package struct ContainerMigration {
             configuration: RuntimeConfiguration(dataDirectory: dataDirectory, runDirectory: runDirectory),
             logger: logger)
         parent = dataDirectory + "/containers"
-    }
-
-    /// Moves what must not lie on a disk out of a task's record. The file on disk is replaced last.
-    package func divideRecords() throws(SwarmError) {
-        try forEachContainer { id throws(SwarmError) in
-            guard let data = FileManager.default.contents(atPath: files.file(of: id)),
-                let record = try? JSONDecoder().decode(ContainerRecord.self, from: data),
-                record.standalone == nil, !record.environment.isEmpty
-            else { return }
-            try files.preparePrivateDirectory()
-            try files.create(record)
-        }
     }
 
     /// Makes `log`, `log.1` and so on, which release 0.1 wrote, the oldest rotated files of the container's log.

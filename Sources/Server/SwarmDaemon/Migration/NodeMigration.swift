@@ -1,7 +1,6 @@
 import ContainerdRuntime
 import LinuxNetwork
 import Logging
-import Persistence
 import SwarmCore
 
 /// Converts the files that any release has stored on this node. It runs before anything else reads them.
@@ -19,14 +18,10 @@ struct NodeMigration {
     private let logger: Logger
 
     init(dataDirectory: String, runDirectory: String, logger: Logger) {
-        let log = LogMigration(path: StatePaths(directory: dataDirectory + "/swarm").log)
         let containers = ContainerMigration(dataDirectory: dataDirectory, runDirectory: runDirectory, logger: logger)
         self.logger = logger
         steps = [
             Step(name: "held DOCKER-USER tables") { try UserChainMigration.recordHeldTables(in: dataDirectory) },
-            Step(name: "layout of the Raft log") { try log.convertFirstLayout() },
-            Step(name: "Raft snapshots") { try log.moveSnapshotsToFiles() },
-            Step(name: "container records") { try containers.divideRecords() },
             Step(name: "container logs") { try containers.moveLogs() },
         ]
     }
