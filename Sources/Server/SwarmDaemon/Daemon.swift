@@ -64,7 +64,7 @@ package enum Daemon {
         formats.stamp(logger: logger)
         let sockets = try APISockets(configuration)
         if configuration.removesEverything { try KeeperProcess.stop(keeperFiles) }
-        let keeper = KeeperSupervisor(keeperFiles, apiSockets: sockets.paths, logger: logger)
+        let keeper = KeeperSupervisor(keeperFiles, logger: logger)
         let pump = configuration.removesEverything ? nil : try keeper.start()
         let containerSocket = configuration.removesEverything ? nil : try sockets.listenForContainers()
         let network = KernelNetwork(configuration: networking, logger: logger)

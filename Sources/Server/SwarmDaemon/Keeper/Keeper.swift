@@ -25,7 +25,6 @@ package final class Keeper {
     private let names: NameServer
     private let pump: LogPump = LogPump()
     private var state: KeeperState = KeeperState()
-    private var lastDaemon: (processID: Int32, apiSockets: [String])?
 
     /// Runs the keeper and exits if the program was started under the keeper's name. Returns otherwise.
     package static func runIfInvoked(as program: String) async {
@@ -83,14 +82,11 @@ package final class Keeper {
     private func nextDaemon() -> KeeperConnection? {
         while true {
             guard listener.isReadable(withinMilliseconds: Self.checkMilliseconds) else {
-                // A daemon connects before it opens its API, so the listener must be checked last.
                 if !isNeeded, !listener.isReadable(withinMilliseconds: 0) { return nil }
                 continue
             }
             switch accept() {
-            case (let client, .hello(let apiSockets))?:
-                lastDaemon = (client.peerProcessID, apiSockets)
-                return client
+            case (let client, .hello)?: return client
             case (let client, .stop)?:
                 try? client.send(done)
                 return nil
@@ -99,13 +95,7 @@ package final class Keeper {
         }
     }
 
-    private var isNeeded: Bool {
-        guard let lastDaemon, isCurrent, !state.resolvers.isEmpty || !pump.isIdle else { return false }
-        // After a downgrade, a daemon that knows no keeper reads the pipes and answers the queries itself.
-        return lastDaemon.apiSockets.compactMap(KeeperConnection.connect).allSatisfy {
-            $0.peerProcessID == lastDaemon.processID
-        }
-    }
+    private var isNeeded: Bool { isCurrent && (!state.resolvers.isEmpty || !pump.isIdle) }
 
     /// Returns a new client and its first message.
     private func accept() -> (KeeperConnection, KeeperMessage.Body)? {

@@ -7,6 +7,7 @@ struct KeeperMessage: Sendable {
     /// The names are keys in the protocol, as are those of the values' fields.
     enum Body: Sendable, Codable {
         /// The daemon's first message. The keeper stops reading the pipes, and replies with its state and `done`.
+        /// A keeper of 0.5 requires the list, which is empty.
         case hello(apiSockets: [String])
         /// In place of `hello`: the keeper replies `done` and exits.
         case stop

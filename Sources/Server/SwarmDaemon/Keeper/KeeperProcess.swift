@@ -26,7 +26,7 @@ struct KeeperProcess: Sendable {
     }
 
     /// Starts a keeper, hands it `state`, and only then makes it the current one.
-    static func launch(_ files: KeeperFiles, state: KeeperState, apiSockets: [String]) throws -> KeeperProcess {
+    static func launch(_ files: KeeperFiles, state: KeeperState) throws -> KeeperProcess {
         // This is the daemon's own program even after an upgrade has replaced the file.
         _ = unsafe symlink("/proc/self/exe", files.program)
         if FileManager.default.contents(atPath: files.log)?.count ?? 0 > logBytesMax { unsafe unlink(files.log) }
@@ -36,7 +36,7 @@ struct KeeperProcess: Sendable {
         let path: String = files.initialSocket(of: id)
         do {
             let keeper: KeeperProcess = try connect(toChild: id, at: path)
-            _ = try keeper.request(.hello(apiSockets: apiSockets))
+            _ = try keeper.request(.hello(apiSockets: []))
             for message in state.messages { try keeper.connection.send(message) }
             _ = try keeper.request(.sync)
             guard unsafe rename(path, files.socket) == 0 else {

@@ -19,7 +19,6 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     private static let adoptionAttemptsMax: Int = 300
 
     private let files: KeeperFiles
-    private let apiSockets: [String]
     private let logger: Logger
     private let queue: DispatchQueue = DispatchQueue(label: "swarmd.keeper")
     private let counts: Mutex<QueryCounts> = Mutex(.zero)
@@ -29,8 +28,9 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     private var nextLaunch: DispatchTime = .now()
     private var hasLaunchFailed: Bool = false
 
-    init(_ files: KeeperFiles, apiSockets: [String], logger: Logger) {
-        (self.files, self.apiSockets, self.logger) = (files, apiSockets, logger)
+    init(_ files: KeeperFiles, logger: Logger) {
+        self.files = files
+        self.logger = logger
     }
 
     /// Returns the pump, which now reads the running containers' pipes. Call it before any API socket is opened.
@@ -92,7 +92,7 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     private func adopt(attempt: Int = 1) throws {
         guard let found = KeeperProcess(socket: files.socket) else { return }
         do {
-            state = try found.request(.hello(apiSockets: apiSockets)).state
+            state = try found.request(.hello(apiSockets: [])).state
             use(found)
             logger.info("using the running keeper", metadata: ["process.id": "\(found.id)"])
         } catch let error as SwarmError where error.code == .conflict {
@@ -108,7 +108,7 @@ final class KeeperSupervisor: OutputPipeObserver, @unchecked Sendable {
     private func launch() {
         nextLaunch = .now() + Self.launchInterval
         do {
-            let new: KeeperProcess = try KeeperProcess.launch(files, state: state, apiSockets: apiSockets)
+            let new: KeeperProcess = try KeeperProcess.launch(files, state: state)
             use(new)
             hasLaunchFailed = false
             logger.info("keeper started", metadata: ["process.id": "\(new.id)"])
