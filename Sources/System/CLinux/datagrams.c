@@ -29,8 +29,6 @@ struct clinux_batch *clinux_batch_create(void) {
     }
     return batch;
 }
-void clinux_batch_free(struct clinux_batch *batch) { free(batch); }
-
 int clinux_batch_receive(struct clinux_batch *batch, int descriptor) {
     // Only what the last turn used was written by the kernel.
     for (int index = 0; index < batch->count; index++) {

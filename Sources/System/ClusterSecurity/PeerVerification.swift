@@ -1,17 +1,12 @@
 import LibCrypto
 package import SwarmCore
 
-/// What one end of a TLS connection needs, as bytes for whichever TLS library: 1.3 only, both ends certified.
+/// What one end of a TLS connection needs, as bytes for whichever TLS library.
 package struct TLSMaterial: Sendable {
-    package enum Version: Sendable, Equatable { case tls13 }
-
     /// Own certificate first, then the cross-signed root while the root is being replaced.
     package var certificateChainPEM: [UInt8]
     package var privateKeyPEM: [UInt8]
     package var trustRootsPEM: [UInt8]
-    package var versionMin = Version.tls13
-    package var versionMax = Version.tls13
-    package var requiresPeerCertificate = true
 
     package init(identity: NodeIdentity) {
         certificateChainPEM = identity.chain.flatMap(\.pem)

@@ -274,9 +274,6 @@ import Testing
 
     @Test func `TLS gets its bytes`() throws {
         let material = TLSMaterial(identity: node)
-        #expect(
-            material.versionMin == .tls13 && material.versionMax == .tls13 && material.requiresPeerCertificate
-        )
         #expect(try PEMBlock.parse(material.certificateChainPEM).map(\.bytes) == node.chain.map(\.der))
         #expect(try PEMBlock.parse(material.trustRootsPEM).map(\.bytes) == [authority.root.der])
         #expect(try PEMBlock.parse(material.privateKeyPEM).map(\.bytes) == [node.key.pkcs8])

@@ -17,7 +17,6 @@ struct clinux_peer {
 struct clinux_batch;
 /// NULL when there is no memory.
 struct clinux_batch *clinux_batch_create(void);
-void clinux_batch_free(struct clinux_batch *batch);
 /// Takes what is there without waiting and empties all replies; returns how many datagrams, or -1 with errno.
 int clinux_batch_receive(struct clinux_batch *batch, int descriptor);
 const uint8_t *clinux_batch_query(const struct clinux_batch *batch, int index, size_t *length);
