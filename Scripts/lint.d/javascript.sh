@@ -9,7 +9,7 @@ debian_node() { NODE_PATH=/usr/share/nodejs node "/usr/bin/$1" "${@:2}"; }
 check_types() {
   local status=0
   debian_node tsc --noEmit --allowJs --checkJs --strict --target es2022 --module es2022 --moduleResolution node \
-    --lib esnext,dom,dom.iterable --typeRoots "$scratch" --pretty false Scripts/lint.d/browser.d.ts "${@:2}" \
+    --lib esnext,dom,dom.iterable --typeRoots "$scratch/no-types" --pretty false Scripts/lint.d/browser.d.ts "${@:2}" \
     >"$scratch/findings" || status=$?
   [[ $status = 0 || ($status -le 2 && -s $scratch/findings) ]] || { cat "$scratch/findings"; return 1; }
   awk -F'(' 'FILENAME == ARGV[1] { exempt[$0]; next }

@@ -100,7 +100,6 @@ struct StatePaths: Sendable {
     var agent: String { directory + "/agent.db" }
 
     var hasRecord: Bool { FileManager.default.fileExists(atPath: record) }
-    var hasLog: Bool { FileManager.default.fileExists(atPath: log) }
 }
 
 /// Directories of state, readable by root only.

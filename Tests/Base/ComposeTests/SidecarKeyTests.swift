@@ -34,7 +34,7 @@ struct SidecarKeyTests {
         ("ports: ['80:80']", "ports"), ("networks: [n]", "networks"), ("deploy: {replicas: 2}", "replicas"),
         ("deploy: {mode: global}", "mode"), ("deploy: {mode: replicated-job}", "mode"), ("scale: 2", "replicas"),
     ])
-    func `own keys are refused, unless it is deployed as an ordinary service`(keys: String, word: String) throws {
+    func `own keys are refused, unless it keeps the behaviour of a deployed service`(keys: String, word: String) throws {
         let message = refusal(file("\(Self.option), \(keys)"))
         #expect(message.hasPrefix("stack.yml:4:") && message.contains(word))
         let stack = try specs(file("\(Self.mode), \(keys)"))
@@ -43,7 +43,11 @@ struct SidecarKeyTests {
         let errors = CreationCheck.errors(stack, StackPlan(stack, over: state), over: state)
         #expect(errors.count == 1 && errors[0].contains("is deployed as a sidecar"))
         #expect(refusals(stack, over: StackState()).first?.contains("would start outside") == true)
-        #expect(refusals(stack, over: Revision(1, of: try specs(file(keys))).state).isEmpty)
+        let ordinary = Revision(1, of: try specs(file(keys))).state
+        #expect(refusals(stack, over: ordinary).first?.contains("would start outside") == true)
+        var kept = stack
+        _ = kept.keepBehavior(of: ordinary.services.map(\.spec))
+        #expect(refusals(kept, over: ordinary).isEmpty)
     }
 
     private func refusals(_ stack: StackSpecs, over state: StackState) -> [String] {

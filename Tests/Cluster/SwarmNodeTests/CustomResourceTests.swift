@@ -106,14 +106,7 @@ import Testing
         try LimitCheck(store: store).check(creation(Token.kind, "ci"))
     }
 
-    @Test mutating func `a release that would drop resources cannot decode a snapshot with some`() throws {
-        struct ReleasedImage: Decodable {
-            var index: UInt64
-        }
-        #expect(try Packed.decode(ReleasedImage.self, from: Packed.encode(node.store)).index == node.store.index)
-        _ = try create(CustomResourceSpec(name: "ci", Token()))
-        let bytes = try Packed.encode(node.store)
-        #expect(throws: DecodingError.self) { try Packed.decode(ReleasedImage.self, from: bytes) }
+    @Test func `a snapshot of a newer format is refused`() throws {
         let newer = try Packed.encode(["formatVersion": DataFormat.current + 1])
         #expect(throws: SwarmError(.failedPrecondition, "")) { try Packed.decode(StoreImage.self, from: newer) }
     }

@@ -184,7 +184,7 @@ import Testing
         worker.open(desired: .shutdown, after: sent)
         worker.node.advance(.milliseconds(10))
         #expect(worker.running == 1)
-        worker.node.advance(DrainSettings.fallbackDelay)
+        worker.node.advance(DrainSettings.leaderTimeout)
         #expect(worker.running == 0)
         #expect(worker.node.gracePeriods == [.seconds(10)])
     }

@@ -1,5 +1,6 @@
-# A daemon of this tree starts on the data directory of each release, as after an upgrade and a reboot, and restores a
-# release's backup. `Scripts/upgrade-test --write-fixture` recorded them. Their keys and tokens protect nothing.
+# A daemon of this tree starts on the data directory of each release, as after an upgrade and a reboot, restores a
+# release's backup, and reaches the newest feature level. `Scripts/upgrade-test --write-fixture` recorded them.
+# Their keys and tokens protect nothing.
 # RELEASES selects among those after 0.1.
 source "$(dirname "$0")/common.sh"
 # shellcheck source=../../../Scripts/upgrade-test.d/objects.sh

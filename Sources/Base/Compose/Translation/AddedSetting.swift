@@ -3,7 +3,7 @@ package import SwarmModel
 
 /// What a key of a stack file sets that Docker ignores.
 ///
-/// A deployed service may depend on the key being ignored. Below feature level 18, it gets such a setting only on request.
+/// A deployed service may depend on the key being ignored, so below feature level 18 it gets one only on request.
 struct AddedSetting: Sendable, Equatable {
     enum Change: Sendable, Equatable {
         case option(String, value: String)

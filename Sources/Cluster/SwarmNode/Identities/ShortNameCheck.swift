@@ -54,8 +54,8 @@ package struct ShortNameCheck {
             return nil
         }
         return (
-            "the certificates of service \(service.spec.name) still have the name \(names.short), which could be another "
-                + "service's, and which it loses if it is removed and created again",
+            "the certificates of service \(service.spec.name) still have the name \(names.short), which could be "
+                + "another service's, and which it loses if it is removed and created again",
             "have its clients verify \(names.full) or the URI, and then give \(names.full) the label "
                 + "\(ServiceOptionTable.prefix)identity.short-name=false"
         )

@@ -19,7 +19,7 @@ struct NodeLevels: Sendable {
         return true
     }
 
-    /// Finds the nodes that still run a release below the floor. Such a manager would exit at this leader's first write.
+    /// Finds the nodes that still run a release below the floor. Such a manager would exit at the first write.
     mutating func noteOldNodes(among members: [Member], _ store: ObjectStore) {
         for member in members where member.isPresent && level(of: member.id, in: store) < .floor {
             guard store.nodes.contains(member.id), member.contact.metadata.advertisedLevel < .floor else { continue }

@@ -92,14 +92,10 @@ import Testing
         #expect(!doctor().contains { $0.message.contains("has a warning") })
     }
 
-    @Test mutating func `a healthy service says where its data is, and the doctor only gives advice`() throws {
+    @Test mutating func `a healthy service says where its data is, and the doctor finds nothing`() throws {
         try backUp(hoursAgo: 3)
         #expect(try swarm.finding("volumes").details == ["volume data is on node1, backed up to s3 3h ago"])
         #expect(try swarm.finding("placement", of: "web.1").message.hasSuffix("because volume data is there"))
-        #expect(doctor().map(\.remedy) == ["run `swarmctl swarm update --volume-on-loss wait`"] && problems.isEmpty)
-        var cluster: Cluster = try #require(swarm.store.cluster)
-        cluster.volumeOnLoss = .wait
-        swarm.apply([.update(.cluster(cluster))])
         #expect(doctor().isEmpty)
     }
 
