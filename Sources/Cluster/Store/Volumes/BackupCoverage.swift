@@ -25,10 +25,12 @@ package struct BackupCoverage {
         let lastVerification: VerificationResult?
     }
 
+    private typealias Names = (sorted: [String], all: Set<String>)
+
     private let store: ObjectStore
     private let followersByName: Memo<String, [VolumeIndex.User]> = Memo()
     private let slotsByService: Memo<ObjectID, Set<Int>> = Memo()
-    private let namesBySlot: Memo<Slot, Set<String>> = Memo()
+    private let namesBySlot: Memo<Slot, Names> = Memo()
     private let firstVolumes: Memo<Slot, String?> = Memo()
     private let groups: Memo<String, Group> = Memo()
     private let schedulesByName: Memo<String, [Service]> = Memo()
@@ -47,7 +49,7 @@ package struct BackupCoverage {
     /// The volume that keeps the times of a slot's schedules, and under whose name its dumps are saved.
     package func firstVolume(of service: Service, slot: Int) -> String? {
         firstVolumes.value(for: Slot(service: service.id, number: slot)) {
-            let all: [String] = trackedVolumes(of: service, slot: slot).sorted()
+            let all: [String] = trackedVolumes(of: service, slot: slot).sorted
             // A sidecar's volume must not change the name of the service's dumps.
             let own: [String] = all.filter { name in
                 store.volumes.users(of: name, in: service.id).contains { $0.mount.sidecar == nil }
@@ -121,9 +123,10 @@ package struct BackupCoverage {
         }
     }
 
-    private func trackedVolumes(of service: Service, slot: Int) -> Set<String> {
+    private func trackedVolumes(of service: Service, slot: Int) -> Names {
         namesBySlot.value(for: Slot(service: service.id, number: slot)) {
-            Set(store.trackedVolumes(of: service, slot: slot))
+            let names: [String] = store.trackedVolumes(of: service, slot: slot)
+            return (names, Set(names))
         }
     }
 
@@ -135,10 +138,10 @@ package struct BackupCoverage {
             for user in followers(ofVolume: next) {
                 let slot: Int = user.slot ?? 1
                 guard let service = store.services[user.service] else { continue }
-                let names: Set<String> = trackedVolumes(of: service, slot: slot)
-                guard names.contains(next) else { continue }
+                let names: Names = trackedVolumes(of: service, slot: slot)
+                guard names.all.contains(next) else { continue }
                 if seenSlots.insert(Slot(service: service.id, number: slot)).inserted {
-                    queue += names.sorted().filter { seen.insert($0).inserted }
+                    queue += names.sorted.filter { seen.insert($0).inserted }
                 }
                 let options: ServiceOptions = service.spec.options
                 guard options.backupSchedule != nil, user.slot == nil || slotNumbers(of: service).contains(slot)

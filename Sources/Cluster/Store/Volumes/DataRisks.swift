@@ -48,9 +48,9 @@ package struct DataRisks {
     /// In the order of their IDs.
     private func neighbours(of service: Service, in after: ObjectStore) -> [Service] {
         var others: Set<ObjectID> = []
-        for mount in after.volumes.mounts(of: service.id) {
+        for name in Set(after.volumes.mounts(of: service.id).map { $0.name(inSlot: 1) }) {
             var count: Int = 0
-            for user in after.volumes.users(of: mount.name(inSlot: 1)) where user.service != service.id {
+            for user in after.volumes.users(of: name) where user.service != service.id {
                 guard after.services[user.service].map(isVisible) == true else { continue }
                 others.insert(user.service)
                 count += 1

@@ -70,6 +70,15 @@ package struct MountIndex: Sendable {
             .map { Self.user($0, of: name) }
     }
 
+    /// Stops at the first of the service's mounts that suits, however often the service mounts the volume.
+    func firstUser(of name: String, in service: ObjectID, where suits: (VolumeMount) -> Bool) -> VolumeIndex.User? {
+        for entry in entries(matching: name) {
+            let own: ArraySlice<VolumeIndex.User> = entry.users[Self.range(of: service, in: entry.users)]
+            if let user = own.first(where: { suits($0.mount) }) { return Self.user(user, of: name) }
+        }
+        return nil
+    }
+
     func writers(of name: String) -> Writers {
         entries(matching: name).reduce(into: Writers()) { $0.add($1.writers) }
     }
@@ -120,12 +129,15 @@ package struct MountIndex: Sendable {
 
     /// Where the service's mounts are, or belong.
     private static func range(of service: ObjectID, in users: [VolumeIndex.User]) -> Range<Int> {
-        var (low, high): (Int, Int) = (0, users.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if users[middle].service < service { low = middle + 1 } else { high = middle }
+        func count(while isBefore: (ObjectID) -> Bool) -> Int {
+            var (low, high): (Int, Int) = (0, users.count)
+            while low < high {
+                let middle: Int = (low + high) / 2
+                if isBefore(users[middle].service) { low = middle + 1 } else { high = middle }
+            }
+            return low
         }
-        return low..<(users[low...].firstIndex { $0.service != service } ?? users.count)
+        return count { $0 < service }..<count { $0 <= service }
     }
 
     private static func note(_ parts: [String], isUsed: Bool, in table: inout TreeDictionary<String, TreeSet<[String]>>)

@@ -66,7 +66,7 @@ extension ObjectStore {
         guard let owner = nodes[volume.node ?? ""], owner.satisfies(service.spec.taskTemplate.placement) else {
             return true
         }
-        let slot: Int? = volumes.users(of: volume.name, in: service.id).first?.slot
+        let slot: Int? = volumes.slot(using: volume.name, in: service.id)
         let all: [SwarmTask] = tasks(ofService: service.id).filter { slot == nil || $0.slot == slot }
         let live: [SwarmTask] = all.filter { !$0.status.state.isTerminal }
         var places: [ObjectID?] = (live.isEmpty ? all : live).map { $0.nodeID ?? $0.volumeNode }

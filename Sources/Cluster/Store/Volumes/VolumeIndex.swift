@@ -25,6 +25,8 @@ package struct VolumeIndex: Sendable {
     /// By the services whose backups the records list.
     private var namesBySeries = MultiIndex()
     private var mountIndex = MountIndex()
+    /// By service, its mounts in the order of their names. A plan asks for that order many times.
+    fileprivate var sortedMounts: TreeDictionary<ObjectID, [VolumeMount]> = [:]
     /// The IDs of the services with a `primary.*` probe, and of the records of their last primaries.
     private var primariesByStack = MultiIndex()
     /// The volumes of the services with `volume.single-writer`.
@@ -83,6 +85,16 @@ package struct VolumeIndex: Sendable {
 
     /// Those of one service.
     package func users(of name: String, in service: ObjectID) -> [User] { mountIndex.users(of: name, in: service) }
+
+    /// The service's slot that uses the name; nil unless the name is per slot.
+    func slot(using name: String, in service: ObjectID) -> Int? {
+        mountIndex.firstUser(of: name, in: service) { _ in true }?.slot
+    }
+
+    /// Whether only one slot of the service uses the name.
+    fileprivate func hasOneSlot(using name: String, in service: ObjectID) -> Bool {
+        mountIndex.firstUser(of: name, in: service, where: \.hasOneSlot) != nil
+    }
 
     /// Whether several slots of a service write to the name, each on its node's copy.
     package func hasSeveralWriters(_ name: String) -> Bool {
@@ -154,6 +166,9 @@ package struct VolumeIndex: Sendable {
     mutating func replace(mountsOf id: ObjectID, with new: [VolumeMount], asksNothing: Bool = false) -> [ObjectID] {
         let names: [String] = Array(Set((mounts(of: id) + new).map { $0.name(inSlot: 1) }))
         let werePerNode: [Bool] = names.map { isPerNode($0) }
+        if new != mounts(of: id) {
+            sortedMounts[id] = new.isEmpty ? nil : new.sorted { $0.parts.lexicographicallyPrecedes($1.parts) }
+        }
         mountIndex.replace(mountsOf: id, with: new)
         var others: Set<ObjectID> = []
         for (name, wasPerNode) in zip(names, werePerNode) {
@@ -167,6 +182,11 @@ package struct VolumeIndex: Sendable {
 }
 
 extension Service {
+    /// Nil stands for the present version.
+    fileprivate func hasMounts(like template: TaskSpec?) -> Bool {
+        template.map { $0.containerSpec?.mounts == spec.taskTemplate.containerSpec?.mounts } ?? true
+    }
+
     /// Whether two versions are the same to the other users of their volumes.
     fileprivate func sharesVolumes(like other: Service) -> Bool {
         let (own, theirs): (TaskSpec, TaskSpec) = (spec.taskTemplate, other.spec.taskTemplate)
@@ -189,7 +209,7 @@ extension ObjectStore {
 
     /// Whether the service is one of ``followers(ofVolume:)``.
     package func follows(_ service: Service, volume name: String) -> Bool {
-        !volumes.isPerNode(name) && volumes.users(of: name, in: service.id).contains(where: \.mount.hasOneSlot)
+        !volumes.isPerNode(name) && volumes.hasOneSlot(using: name, in: service.id)
             && volumes[name]?.applies(to: service, in: self) ?? true
     }
 
@@ -197,7 +217,10 @@ extension ObjectStore {
     ///
     /// `template` is that of a task, which may be of another version of the service.
     package func trackedVolumes(of service: Service, slot: Int, in template: TaskSpec? = nil) -> [String] {
-        let names: [String] = volumeMounts(of: service, in: template).filter(\.hasOneSlot).compactMap { mount in
+        let mounts: [VolumeMount] =
+            service.hasMounts(like: template)
+            ? volumes.sortedMounts[service.id] ?? [] : volumeMounts(of: service, in: template)
+        let names: [String] = mounts.filter(\.hasOneSlot).compactMap { mount in
             let name: String = mount.name(inSlot: slot)
             guard !volumes.isPerNode(name) else { return nil }
             guard let record = volumes[name] else {
@@ -205,13 +228,15 @@ extension ObjectStore {
             }
             return record.applies(to: service, in: self) ? name : nil
         }
-        return Set(names).sorted()
+        var seen: Set<String> = []
+        // It takes one pass to sort what is in order.
+        return names.filter { seen.insert($0).inserted }.sorted()
     }
 
     /// Those of a version of the service, and of its sidecars.
     package func volumeMounts(of service: Service, in template: TaskSpec?) -> [VolumeMount] {
         let present: [VolumeMount] = volumes.mounts(of: service.id)
-        guard template != nil, template != service.spec.taskTemplate else { return present }
+        guard !service.hasMounts(like: template) else { return present }
         return VolumeMount.all(of: service, in: template) + present.filter { $0.sidecar != nil }
     }
 
@@ -227,7 +252,7 @@ extension ObjectStore {
         let tracked: Memo<Int, Set<String>> = Memo()
         let names: [String] = volumes.mounts(of: job.id).compactMap { mount in
             let name: String = mount.name(inSlot: 0)
-            let slot: Int = volumes.users(of: name, in: parent.id).first?.slot ?? 1
+            let slot: Int = volumes.slot(using: name, in: parent.id) ?? 1
             let own: Set<String> = tracked.value(for: slot) { Set(trackedVolumes(of: parent, slot: slot)) }
             return own.contains(name) && (mount.isWritable || volumes[name] != nil) ? name : nil
         }

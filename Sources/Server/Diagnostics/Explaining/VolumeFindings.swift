@@ -155,7 +155,7 @@ struct VolumeFindings {
 extension ExplainContext {
     /// Those that have a record which the caller may see, by name.
     func volumes(named names: [String]) -> [VolumeText] {
-        Set(names).sorted(by: Wording.precedes).compactMap { store.volumes[$0] }
+        Wording.sorted(names.withoutRepeats).compactMap { store.volumes[$0] }
             .filter { !$0.isExternal && audience.seesStack($0.stack) }.map { VolumeText($0, volumeFacts, at: now) }
     }
 

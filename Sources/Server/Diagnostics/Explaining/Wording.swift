@@ -52,11 +52,13 @@ enum Wording {
     }
 
     /// Puts `node2` before `node10`.
-    static func precedes(_ left: String, _ right: String) -> Bool {
-        func key(_ name: String) -> (String, Int, String) {
-            let digits = name.reversed().prefix { $0.isASCII && $0.isNumber }.count
-            return (String(name.dropLast(digits)), digits, name)
-        }
-        return key(left) < key(right)
+    static func precedes(_ left: String, _ right: String) -> Bool { sortKey(left) < sortKey(right) }
+
+    /// In the order of ``precedes(_:_:)``. It takes each name apart once, and not for each comparison.
+    static func sorted(_ names: [String]) -> [String] { names.map(sortKey).sorted { $0 < $1 }.map(\.name) }
+
+    private static func sortKey(_ name: String) -> (stem: String, digits: Int, name: String) {
+        let digits = name.reversed().prefix { $0.isASCII && $0.isNumber }.count
+        return (String(name.dropLast(digits)), digits, name)
     }
 }
