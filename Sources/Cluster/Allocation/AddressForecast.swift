@@ -31,10 +31,13 @@ package struct AddressForecast {
     package mutating func admitReplacement(of tasks: [SwarmTask]) -> Verdict {
         let live = tasks.filter { $0.wasAllocated && !$0.status.state.isTerminal }
         guard !live.isEmpty else { return .available }
+        let served: Set<ObjectID> = service.networksWithVirtualIP
+        let held: Set<ObjectID> = Set(
+            live.flatMap { $0.networksAttachments ?? [] }.filter { $0.addresses?.isEmpty == false }.map(\.network.id))
         var added: [ObjectID] = []
         for network in networks {
-            let lacksVirtualIP = service.needsVirtualIP(on: network) && !service.hasVirtualIP(on: network)
-            guard lacksVirtualIP || !live.contains(where: { $0.address(on: network.id) != nil }) else { continue }
+            let lacksVirtualIP = service.needsVirtualIP(on: network) && !served.contains(network.id)
+            guard lacksVirtualIP || !held.contains(network.id) else { continue }
             guard freeCount(on: network) > 0 else { return .full(network: network.spec.name) }
             guard !lacksVirtualIP else { return .awaitsVirtualIP }
             added.append(network.id)

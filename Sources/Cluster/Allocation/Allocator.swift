@@ -24,8 +24,8 @@ package struct Allocator {
     let facts: AllocationFacts
     /// What is taken on each network, gathered once for all tasks of a pass.
     private var books: [ObjectID: AddressBook] = [:]
-    /// Services that this pass has looked at.
-    private var seen: Set<ObjectID> = []
+    /// By each service that this pass has looked at: the networks on which it has a virtual IP.
+    private var networksWithVirtualIP: [ObjectID: Set<ObjectID>] = [:]
     /// By service: the endpoint as its tasks store it.
     private var taskEndpoints: [ObjectID: Endpoint] = [:]
     private let replacements: [Replacement]
@@ -136,7 +136,6 @@ package struct Allocator {
     // MARK: Services
 
     private mutating func allocate(_ service: Service) {
-        seen.insert(service.id)
         var service = service
         let spec = service.spec.endpointSpec ?? EndpointSpec()
         var endpoint = service.endpoint
@@ -149,17 +148,21 @@ package struct Allocator {
         if service.hasIngressPorts, service.spec.isVirtualIP, let ingress = ingress {
             wanted.insert(ingress.id, at: 0)
         }
-        var addresses = (endpoint.virtualIPs ?? []).filter { wanted.contains($0.networkID ?? "") }
-        for id in wanted where !addresses.contains(where: { $0.networkID == id }) {
+        let wantedIDs: Set<ObjectID?> = Set(wanted)
+        var addresses = (endpoint.virtualIPs ?? []).filter { wantedIDs.contains($0.networkID) }
+        var served: Set<ObjectID> = service.networksWithVirtualIP
+        for id in wanted where !served.contains(id) {
             guard let network = draft.store.networks[id], let subnet = network.subnet,
                 let address = freeAddress(on: network)
             else { continue }
             books[id]?.take(address)
+            served.insert(id)
             addresses.append(
                 EndpointVirtualIP(networkID: id, addr: IPv4Subnet(address, prefixLength: subnet.prefixLength))
             )
         }
         endpoint.virtualIPs = addresses.isEmpty ? nil : addresses
+        networksWithVirtualIP[service.id] = served.filter(wantedIDs.contains)
         let lacksNumber = ports.contains { !$0.isHostMode && ($0.publishedPort ?? 0) == 0 }
         if addresses.count < wanted.count || lacksNumber { draft.unsettle(service.id) }
         guard endpoint != service.endpoint else { return }
@@ -175,7 +178,7 @@ package struct Allocator {
             return
         }
         // A plan that is full of a service's tasks has not come to the service: they would be published nowhere.
-        if !seen.contains(service.id) {
+        if networksWithVirtualIP[service.id] == nil {
             allocate(service)
             service = draft.store.services[service.id] ?? service
         }
@@ -188,6 +191,7 @@ package struct Allocator {
             guard let network = attachment.target.flatMap({ draft.store.networks[$0] }) else { continue }
             targets.append((network, attachment.aliases))
         }
+        let served: Set<ObjectID> = networksWithVirtualIP[service.id] ?? []
         var attachments: [NetworkAttachment] = []
         for (network, aliases) in targets {
             guard !network.spec.isConfiguredByNodes else {
@@ -198,7 +202,7 @@ package struct Allocator {
                 return fail(
                     task, "no free subnet for network \(network.spec.name) in the swarm's address pools")
             }
-            guard service.hasVirtualIP(on: network) || !service.needsVirtualIP(on: network),
+            guard served.contains(network.id) || !service.needsVirtualIP(on: network),
                 let address = freeAddress(on: network, for: task.id)
             else {
                 reclaimAddress(for: task, on: network)

@@ -8,7 +8,7 @@ struct Replacement {
     let createdAt: Timestamp
     /// The slot's latest task that had its addresses.
     let predecessorID: ObjectID
-    let networkIDs: [ObjectID]
+    let networkIDs: Set<ObjectID>
 
     /// The replacements among the new tasks, by default all that the store has, oldest first.
     static func all(in store: ObjectStore, among ids: [ObjectID]? = nil) -> [Replacement] {
@@ -21,7 +21,8 @@ struct Replacement {
             let networks = (task.spec.networks ?? service.spec.networks ?? []).compactMap(\.target)
             replacements.append(
                 Replacement(
-                    taskID: id, createdAt: task.createdAt, predecessorID: predecessor, networkIDs: ingress + networks))
+                    taskID: id, createdAt: task.createdAt, predecessorID: predecessor,
+                    networkIDs: Set(ingress + networks)))
         }
         return replacements.sorted { ($0.createdAt, $0.taskID) < ($1.createdAt, $1.taskID) }
     }
@@ -49,7 +50,5 @@ extension Service {
 
     func needsVirtualIP(on network: Network) -> Bool { spec.isVirtualIP && network.spec.isOverlay }
 
-    func hasVirtualIP(on network: Network) -> Bool {
-        endpoint.virtualIPs?.contains { $0.networkID == network.id } == true
-    }
+    var networksWithVirtualIP: Set<ObjectID> { Set((endpoint.virtualIPs ?? []).compactMap(\.networkID)) }
 }

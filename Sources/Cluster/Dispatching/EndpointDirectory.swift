@@ -196,9 +196,10 @@ extension Service {
     fileprivate var hasPlainEndpoints: Bool { canary == nil && spec.options.externalAddresses.isEmpty }
 
     fileprivate func listedNetworks(in store: ObjectStore) -> [ObjectID] {
-        var named: [ObjectID] = spec.attachments.compactMap(\.target)
-        named += (endpoint.virtualIPs ?? []).compactMap(\.networkID)
-        return Set(named).filter { isListed(on: $0, isIngress: store.networks[$0]?.spec.ingress == true) }.sorted()
+        let attached: Set<ObjectID> = Set(spec.attachments.compactMap(\.target))
+        return attached.union((endpoint.virtualIPs ?? []).compactMap(\.networkID)).filter {
+            store.networks[$0]?.spec.ingress == true ? isListed(on: $0, isIngress: true) : attached.contains($0)
+        }.sorted()
     }
 
     /// Whether the nodes on a network receive the service. It may still hold an address on a network that it has left.
