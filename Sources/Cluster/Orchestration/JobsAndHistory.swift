@@ -141,7 +141,7 @@ extension Workspace {
         if attempts > 0 { limit = Int64(clamping: min(attempts, Reconciler.restartsRememberedMax)) + 1 }
         // An update counts its attempts, and finds the version that it replaces, in the slot's history.
         if service.updateStatus?.isInProgress == true { limit = max(limit, Int64(UpdatedSlot.maximumAttempts) + 2) }
-        for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
+        for slot in sortedSlots(of: service) {
             for task in surplus(in: slot, of: service, limit: Int(limit)) {
                 if let expiry = Redirection.expiry(of: task, at: now) {
                     revisit(at: expiry)

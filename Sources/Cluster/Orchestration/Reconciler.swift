@@ -115,7 +115,7 @@ extension Workspace {
     mutating func evict(_ service: Service) {
         // A node that suits the service suits all of its tasks, so it is checked once.
         var isSuitable: [ObjectID: Bool] = [:]
-        for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
+        for slot in sortedSlots(of: service) {
             for task in slot.current where !task.isStopped && !tasksAwaitingMove.contains(task.id) {
                 guard !task.isHeld || store.mutations.contains(.stopsQuarantinedTask) else { continue }
                 if let id = task.nodeID, !unfit.contains(task.id), task.evictionDeadline == nil {
@@ -145,7 +145,7 @@ extension Workspace {
 
     /// Replaces tasks that ended by themselves, as the restart policy says.
     mutating func restart(_ service: Service) {
-        for (_, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
+        for slot in sortedSlots(of: service) {
             for task in slot.current where task.isStopped {
                 guard !draft.isFull else { return revisit(at: now) }
                 // A task that failed while it was being prepared still owes the delay before it was due.
@@ -178,7 +178,7 @@ extension Workspace {
 
     /// Lets prepared tasks start once their delay is over and the tasks before them have stopped.
     mutating func promote(_ service: Service, to state: TaskState) {
-        for (key, slot) in slots(of: service).sorted(by: { $0.key < $1.key }) where !awaitsPartner(key) {
+        for slot in sortedSlots(of: service) where !awaitsPartner(slot.key) {
             for task in slot.tasks where task.desiredState == .ready && !task.isStopped && !task.isStandby {
                 let start = max(task.startAfter ?? .zero, .zero)
                 if start > now {

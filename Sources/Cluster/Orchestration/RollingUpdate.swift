@@ -154,7 +154,7 @@ extension Workspace {
     }
 
     mutating func updatedSlots(of service: Service, since start: Timestamp) -> [UpdatedSlot] {
-        slots(of: service).sorted { $0.key < $1.key }.map { _, slot in
+        sortedSlots(of: service).map { slot in
             UpdatedSlot(slot, since: start) { isCurrentVersion($0, of: service) }
         }
     }

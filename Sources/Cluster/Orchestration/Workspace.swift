@@ -15,6 +15,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     private(set) var unfit: Set<ObjectID> = []
     /// The slots that were asked for last.
     private var known: (service: ObjectID, changes: Int, slots: AwakeSlots)?
+    /// The keys that were sorted last. Most changes of the draft leave them as they are.
+    private var slotOrder: [SlotKey] = []
     /// Empty outside a plan, so that all slots are awake.
     var memory = SlotMemory()
     /// The current service's endpoint and its task copy, which takes long to compute for thousands of ports.
@@ -165,6 +167,17 @@ struct Workspace<Generator: RandomNumberGenerator> {
 
     /// A service's tasks by place, without the slots that are at rest.
     mutating func slots(of service: Service) -> [SlotKey: Slot] { awakeSlots(of: service).slots }
+
+    /// The same in the order of their keys.
+    mutating func sortedSlots(of service: Service) -> [Slot] {
+        let all: [SlotKey: Slot] = slots(of: service)
+        if slotOrder.count == all.count {
+            let sorted: [Slot] = slotOrder.compactMap { all[$0] }
+            if sorted.count == all.count { return sorted }
+        }
+        slotOrder = all.keys.sorted()
+        return slotOrder.compactMap { all[$0] }
+    }
 
     /// The canary tasks that are meant to run, oldest first. ``slots(of:)`` leaves them out.
     mutating func canaries(of service: Service) -> [SwarmTask] { awakeSlots(of: service).canaries }

@@ -1,8 +1,13 @@
 /// Appends values to bytes.
 final class PackedWriter {
     private(set) var bytes: [UInt8] = []
+    /// False if only the number of bytes matters.
+    private let sortsTextMaps: Bool
 
-    init(expecting count: Int) { bytes.reserveCapacity(count) }
+    init(expecting count: Int, sortsTextMaps: Bool = true) {
+        self.sortsTextMaps = sortsTextMaps
+        bytes.reserveCapacity(count)
+    }
 
     func tag(_ tag: Packed.Tag) { bytes.append(tag.rawValue) }
 
@@ -79,7 +84,7 @@ final class PackedWriter {
             let map = Packed.same(value, as: [String: String].self)
             let start = open(.map)
             // In order, so that equal values have equal bytes.
-            for (key, text) in map.sorted(by: { $0.key < $1.key }) {
+            for (key, text) in sortsTextMaps ? map.sorted(by: { $0.key < $1.key }) : Array(map) {
                 name(key)
                 write(text)
             }

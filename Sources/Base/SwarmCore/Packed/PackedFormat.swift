@@ -28,6 +28,13 @@ package enum Packed {
         return writer.bytes
     }
 
+    /// How many bytes ``encode(_:expecting:)`` returns. It saves the time for sorting labels.
+    package static func size(of value: some Encodable) throws -> Int {
+        let writer = PackedWriter(expecting: 992, sortsTextMaps: false)
+        try writer.write(value)
+        return writer.bytes.count
+    }
+
     /// - Throws: `DecodingError` when the bytes are no such value, or go on after it.
     package static func decode<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]) throws -> Value {
         try PackedSource(bytes).readAll(type)

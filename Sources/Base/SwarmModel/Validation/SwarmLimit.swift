@@ -78,7 +78,7 @@ package struct SwarmLimit: Sendable {
     }
 
     /// The size of a value in the Raft log.
-    package static func size(of value: some Encodable) -> Int { (try? Packed.encode(value).count) ?? 0 }
+    package static func size(of value: some Encodable) -> Int { (try? Packed.size(of: value)) ?? 0 }
 }
 
 extension ServiceSpec {

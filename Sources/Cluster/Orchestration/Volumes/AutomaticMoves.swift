@@ -13,7 +13,8 @@ enum VolumePacing {
 extension Workspace {
     /// Returns false if the draft is full.
     mutating func planMoves(of service: Service) -> Bool {
-        for case (.number(let number), let slot) in slots(of: service).sorted(by: { $0.key < $1.key }) {
+        for slot in sortedSlots(of: service) {
+            guard case .number(let number) = slot.key else { continue }
             let claimed: Set<String> = Set(slot.live.flatMap { $0.volumeClaims ?? [] }.map(\.name))
             let names: [String] = store.trackedVolumes(of: service, slot: number)
             let leaving: [SwarmTask] = slot.live.filter { task in
