@@ -123,7 +123,7 @@ struct Checker {
 
     /// Equal states at equal indexes; and when somebody gets further than anybody before, what changed.
     /// - Returns: nodes that are newly taken for down.
-    mutating func advance(_ store: ObjectStore, by node: Int) throws(Violation) -> [Node] {
+    mutating func advance(_ store: ObjectStore, by node: Int, through commits: [Commit]) throws(Violation) -> [Node] {
         guard indexes[node] != store.index else { return [] }
         indexes[node] = store.index
         if let known = states[store.index] {
@@ -139,6 +139,7 @@ struct Checker {
         truth = store
         for service in before.services.sorted + store.services.sorted { names[service.spec.name] = store.index }
         try compareTasks(before, store)
+        try ConstraintCheck.check(commits, from: before, to: store)
         try checkAddresses(store)
         try checkSlots(store)
         return store.nodes.sorted.filter {
@@ -161,27 +162,6 @@ struct Checker {
             }
             if task.status.message == Self.forged {
                 throw Violation(text: "the status of task \(task.id) came from a node that does not run it")
-            }
-            if task.status.state >= .assigned, (old?.status.state ?? .new) < .assigned,
-                !task.status.state.isTerminal
-            {
-                try checkPlacement(task, before, after)
-            }
-        }
-    }
-
-    private func checkPlacement(_ task: SwarmTask, _ before: ObjectStore, _ store: ObjectStore) throws(Violation) {
-        guard let node = task.nodeID.flatMap({ store.nodes[$0] }) else { return }
-        // After a failed move, a task starts where it was until the next attempt. A new leader commits several plans
-        // at once, and a later one may have ended that.
-        let failures = (task.volumeClaims ?? []).compactMap { store.volumes[$0.name]?.moveFailure }
-        let mayReturn = failures.contains {
-            $0.returningServices.contains(task.serviceID ?? "") || store.index > before.index + 1
-        }
-        if task.volumeWait == nil, mayReturn { return }
-        for text in task.spec.placement?.constraints ?? [] {
-            guard let constraint = try? PlacementConstraint(text), constraint.matches(node) else {
-                throw Violation(text: "task \(task.containerName) is on \(node.id) against its constraint \(text)")
             }
         }
     }
@@ -259,7 +239,13 @@ extension World {
             machine.store.index > 0
         {
             let before = checker.truth
-            for down in try checker.advance(machine.store, by: node) { try checkDown(down) }
+            let commits: [Commit] = effects.compactMap { effect in
+                switch effect {
+                case .committed(let commit), .replayed(let commit): commit
+                default: nil
+                }
+            }
+            for down in try checker.advance(machine.store, by: node, through: commits) { try checkDown(down) }
             observeVolumes(since: before)
             try showWorkloads(before)
             clients.agreedIndex = checker.truth.index

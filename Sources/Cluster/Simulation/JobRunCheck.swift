@@ -15,6 +15,7 @@ struct JobRunCheck {
     /// By job, the number of its last run while faults were injected.
     private var troubled: [String: UInt64] = [:]
     private var wasComplete = false
+    private var cutRuns = CutRuns()
 
     init(period: Duration) { self.period = period }
 
@@ -32,6 +33,7 @@ struct JobRunCheck {
             }
             try checkTasks(of: job, store.tasks(ofService: job.service.id))
         }
+        cutRuns.observe(jobs)
         wasComplete = jobs.count == 4
         return changes
     }
@@ -48,14 +50,11 @@ struct JobRunCheck {
 
     /// At rest, every job has an outcome for every instant of the root, and ran if its parents let it.
     func missingChildRun(_ jobs: [ScheduledJob]) -> String? {
+        var unseen: CutRuns = cutRuns
         for job in jobs {
-            // One plan can make more runs than the history holds. The first of them leave only a gap in the numbers.
-            let known: [UInt64: JobRun] = runs[job.name] ?? [:]
-            var unseen: Int = Int(known.keys.max() ?? 0) - known.count
             for instant in owed.sorted() {
                 guard let last = attempts(job.name, instant).last else {
-                    unseen -= 1
-                    if unseen >= 0 { continue }
+                    if unseen.takeRun(of: job.name, for: instant) { continue }
                     return "\(job.name) has no run for \(instant)"
                 }
                 guard last.state != .cancelled else { continue }

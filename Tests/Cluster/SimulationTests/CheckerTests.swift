@@ -13,8 +13,8 @@ import Testing
     private var store = ObjectStore()
 
     private mutating func apply(_ action: StoreAction) throws(Violation) {
-        _ = store.apply(Transaction(actions: [action], time: Timestamp(nanoseconds: 0)), at: store.index + 1)
-        _ = try checker.advance(store, by: 0)
+        let commit = store.apply(Transaction(actions: [action], time: Timestamp(nanoseconds: 0)), at: store.index + 1)
+        _ = try checker.advance(store, by: 0, through: [commit])
     }
 
     private mutating func put(_ state: TaskState, desired: TaskState = .running) throws(Violation) {

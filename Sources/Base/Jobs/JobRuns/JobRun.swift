@@ -30,7 +30,7 @@ package struct JobRun: Sendable, Equatable, Codable {
     /// Until all parents have succeeded: the lower-cased names of those that have. A parent may forget its run first.
     package internal(set) var succeededParents: [String]?
     /// The position among the job's finished runs, from 1.
-    var finishOrder: UInt64?
+    package internal(set) var finishOrder: UInt64?
 
     /// Whether it waits for a parent, or ended before all of them had succeeded.
     package var lacksParents: Bool { succeededParents != nil }

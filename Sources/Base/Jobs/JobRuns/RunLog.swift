@@ -17,7 +17,7 @@ package struct RunLog: Sendable, Equatable, Codable {
     /// Nil is UTC.
     var zone: ZoneRules?
     /// By a parent's ID, how many of its finished runs this job has acted on.
-    var seenOfParents: [String: UInt64] = [:]
+    package internal(set) var seenOfParents: [String: UInt64] = [:]
     /// Every version of the service above this index has the present specification.
     var specIndex: UInt64 = 0
     /// Nil before the first alert.

@@ -28,8 +28,10 @@ enum RecoveryCheck {
         let reserved: Int64 = live.reduce(0) { $0 + ($1.spec.reservedResources.memoryBytes ?? 0) }
         if reserved > World.nodeMemory || !task.options.placementWith.isEmpty { return true }
         let sharers: [ObjectID] = names.flatMap(store.volumes.users(of:)).map(\.service)
+        let rivals: [ObjectID] = AffinityGraph(of: store).rivals(of: service.spec.name.lowercased())
+            .compactMap { store.services.named($0)?.id }
         return live.contains { other in
-            !other.options.placementAvoid.isEmpty
+            other.status.state >= .assigned && other.serviceID.map(rivals.contains) == true
                 || (other.serviceID == service.id || sharers.contains(other.serviceID ?? ""))
                     && other.spec.placement?.constraints?.isEmpty == false
         }

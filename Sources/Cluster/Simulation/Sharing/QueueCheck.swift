@@ -67,8 +67,7 @@ struct QueueCheck {
         throws(Violation)
     {
         guard task.slot != nil, task.partnerID == nil, task.startAfter == nil, task.replacement == nil else { return }
-        // It returns to its sidecar's data, and to the room that it had there.
-        guard task.volumeClaims == nil else { return }
+        guard !returnsToDataOfSidecar(task, in: store) else { return }
         let half: Int64 = (store.nodes[task.nodeID ?? ""]?.description.resources.memoryBytes ?? 0) / 2
         for other in rivals where other.nodeID != nil && other.jobIteration == nil && other.sidecars == nil {
             let own: [SwarmTask] = store.tasks(ofService: other.serviceID ?? "").filter { $0.nodeID == other.nodeID }
@@ -76,6 +75,16 @@ struct QueueCheck {
                 own.filter(\.isWanted).reduce(0, { $0 + $1.memory }) <= half
             else { continue }
             throw Violation(text: "\(task.containerName) has taken the room of \(other.containerName)")
+        }
+    }
+
+    /// Such a task takes over the room that its slot had on that node.
+    private static func returnsToDataOfSidecar(_ task: SwarmTask, in store: ObjectStore) -> Bool {
+        (task.volumeClaims ?? []).compactMap { store.volumes[$0.name] }.contains { volume in
+            volume.hasData && volume.node == task.nodeID
+                && store.volumes.users(of: volume.name).contains {
+                    $0.service == task.serviceID && $0.mount.sidecar != nil
+                }
         }
     }
 
