@@ -96,8 +96,8 @@ import Testing
 
 /// Every planted fault must be noticed, and nothing be found without it; a checker that never fails proves nothing.
 @Suite struct MutantTests {
-    /// The seed that noticed it last time, the seconds with faults, and what it said. Other seeds are tried when the
-    /// protocol has changed; `simulate --mutant NAME --all --faults 12 --settle 40 --count 80` finds better ones.
+    /// A seed that notices it, the seconds with faults, and what it says. A change of the protocol can make a seed
+    /// stale. Its test then fails, and names another one.
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
         (.appliesStepsBlindly, 1, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
         (.acceptsForeignStatuses, 9, 12, "does not run it"),
@@ -106,29 +106,29 @@ import Testing
         (.sendsBeforePersisting, 69, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
         (.keepsEndpointsOfTheDead, 6, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 1, 12, "healthy and wanted"),
-        (.readsWithoutAsking, 10, 12, "a read saw"),
+        (.readsWithoutAsking, 4, 12, "a read saw"),
         (.appliesPlansInPart, 26, 12, "slot"), (.keepsLostWrites, 8, 12, "belongs to"),
         (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 109, 25, "both led"),
-        (.servesReadsUnconfirmed, 25, 12, "a read saw"), (.appliesBeforeCommit, 22, 12, "a read saw"),
+        (.servesReadsUnconfirmed, 191, 12, "a read saw"), (.appliesBeforeCommit, 22, 12, "a read saw"),
         (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 1, 12, "was acknowledged"),
     ]
     static let otherSeedsMax: UInt64 = 400
 
     @Test(arguments: MutantTests.seeds)
     func `a planted fault is noticed, and nothing without it`(
-        mutant: Mutant, first: UInt64, seconds: Int64, words: String
+        mutant: Mutant, seed: UInt64, seconds: Int64, words: String
     ) {
-        var seen: [String] = []
-        for seed in [first] + (1...Self.otherSeedsMax) {
-            guard let found = Self.run(seed, seconds, mutant) else { continue }
-            seen.append(found.text)
-            guard found.text.contains(words) else { continue }
-            if seed != first { print("\(mutant) now shows with seed \(seed). List that one, to save the search.") }
-            let clean = Self.run(seed, seconds, mutant, isPlanted: false)
-            #expect(clean == nil, "seed \(seed) fails without the fault: \(clean?.text ?? "")")
+        func notices(_ seed: UInt64) -> Bool { Self.run(seed, seconds, mutant)?.text.contains(words) == true }
+        guard notices(seed) else {
+            let advice: String =
+                (1...Self.otherSeedsMax).first(where: notices).map { "Put seed \($0) into MutantTests.seeds." }
+                ?? "Nor does any seed up to \(Self.otherSeedsMax), so its check may be broken. To search further, run "
+                + "Scripts/simulate --mutant \(mutant) --all --faults \(seconds) --settle 40 --count 2000"
+            Issue.record("seed \(seed) no longer notices \(mutant). \(advice)")
             return
         }
-        Issue.record("\(mutant) goes unnoticed by \(Self.otherSeedsMax) seeds: \(seen)")
+        let clean = Self.run(seed, seconds, mutant, isPlanted: false)
+        #expect(clean == nil, "seed \(seed) fails without the fault: \(clean?.text ?? "")")
     }
 
     @Test func `a seed that fails does so again, with the same words and the same last steps`() throws {
