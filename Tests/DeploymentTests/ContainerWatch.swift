@@ -78,11 +78,18 @@ struct ContainerWatch {
         }
         let started: [Running] = all.filter { !running.contains($0.container.info.id) }
         let before: ObjectStore = store
+        let waiting: Set<String> = unplaced
         (running, store) = (ids, world.checker.truth)
         let time: String = "\(world.now / 1_000_000) ms  "
         for service in store.services.sorted {
             specs[service.id] = service.spec
             lines += FeatureWorkload.changes(of: service, before, store).map { time + $0 }
+            // An update that its own tasks block has a short deadline, which can pass before the swarm is quiet.
+            if service.updateStatus?.reason == .missedDeadline, waiting.contains(service.spec.name),
+                before.services[service.id]?.updateStatus?.state == "updating"
+            {
+                overdue.insert(service.spec.name)
+            }
         }
         for (node, container) in started {
             for mount in container.info.request?.spec.mounts ?? [] where mount.type == "volume" {

@@ -13,8 +13,9 @@ import Testing
     /// What could be compared: nothing after a refusal, and only specs if tasks are pending.
     private enum Extent: CaseIterable { case nothing, specs, everything }
 
-    /// Seed 832 removes `platform`.
-    @Test(arguments: [1, 832]) func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
+    /// Seed 832 removes `platform`. In 965, a start-first update waits for its old task's host port until it pauses.
+    @Test(arguments: [1, 832, 965])
+    func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the path does not matter for many seeds`() throws {
         let seeds: ClosedRange<UInt64> = try Seeds.chosen()
