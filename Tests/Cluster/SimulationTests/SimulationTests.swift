@@ -100,17 +100,17 @@ import Testing
     /// stale. Its test then fails, and names another one.
     static let seeds: [(Mutant, UInt64, Int64, String)] = [
         (.appliesStepsBlindly, 1, 12, "another assignment"), (.ignoresGaps, 5, 12, "another assignment"),
-        (.acceptsForeignStatuses, 9, 12, "does not run it"),
-        (.acknowledgesStatusesEarly, 10, 12, "come to rest"), (.reusesAddresses, 1, 12, "belongs to"),
+        (.acceptsForeignStatuses, 2, 12, "does not run it"),
+        (.acknowledgesStatusesEarly, 7, 12, "come to rest"), (.reusesAddresses, 7, 12, "belongs to"),
         (.ignoresConstraints, 39, 12, "against its constraint"), (.liesAboutSyncing, 173, 12, "both led"),
-        (.sendsBeforePersisting, 69, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
-        (.keepsEndpointsOfTheDead, 6, 12, "holds for dead"),
+        (.sendsBeforePersisting, 8, 25, "another state"), (.answersBeforeAgreement, 3, 12, "before it was agreed"),
+        (.keepsEndpointsOfTheDead, 5, 12, "holds for dead"),
         (.restartsTasksOnLeaderChange, 1, 12, "healthy and wanted"),
-        (.readsWithoutAsking, 4, 12, "a read saw"),
+        (.readsWithoutAsking, 21, 12, "a read saw"),
         (.appliesPlansInPart, 26, 12, "slot"), (.keepsLostWrites, 8, 12, "belongs to"),
-        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 109, 25, "both led"),
-        (.servesReadsUnconfirmed, 191, 12, "a read saw"), (.appliesBeforeCommit, 22, 12, "a read saw"),
-        (.losesRefutations, 2, 12, "for dead"), (.skipsFinalPass, 1, 12, "was acknowledged"),
+        (.answersFromSpeculation, 1, 12, "is refused"), (.votesTwice, 86, 25, "both led"),
+        (.servesReadsUnconfirmed, 191, 12, "a read saw"), (.appliesBeforeCommit, 30, 12, "a read saw"),
+        (.losesRefutations, 7, 12, "for dead"), (.skipsFinalPass, 1, 12, "was acknowledged"),
     ]
     static let otherSeedsMax: UInt64 = 400
 
