@@ -188,7 +188,7 @@ package actor KernelNetwork {
 
     /// Whether a table's `DOCKER-USER` gets no jump yet, and the programs of those that have rules there.
     package var holdsUserChains: Bool { userChains.isHolding }
-    package var heldUserChains: [String] { userChains.heldPrograms }
+    package var heldUserChains: [String] { userChains.heldPrograms() }
     /// Gives those rules their effect.
     package func releaseUserChains() { log(userChains.release()) }
 

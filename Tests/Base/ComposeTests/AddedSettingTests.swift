@@ -34,6 +34,17 @@ struct AddedSettingTests {
         }
     }
 
+    @Test(arguments: [
+        ("ports: ['127.0.0.1:80:80']", "ports: ['80:80']", 1), ("cpu_quota: 50000", "", 1), ("shm_size: 1gb", "", 0),
+        ("security_opt: ['no-new-privileges:true']", "", 1), ("network_mode: none", "", 1),
+    ])
+    func `a key that begins to restrict a deployed service is named once`(keys: String, old: String, count: Int) throws
+    {
+        let specs = try stack(keys)
+        #expect(specs.newRestrictions(of: [try stack(old).services[0].spec]).count == count)
+        #expect(specs.newRestrictions(of: specs.services.map(\.spec)).isEmpty && specs.newRestrictions(of: []).isEmpty)
+    }
+
     @Test func `a new port of a deployed service gets its address`() throws {
         var specs = try stack("ports: ['127.0.0.1:80:80', '127.0.0.1:81:81']")
         _ = specs.keepBehavior(of: [try stack("ports: ['80:80']").services[0].spec])

@@ -34,7 +34,8 @@ struct SidecarKeyTests {
         ("ports: ['80:80']", "ports"), ("networks: [n]", "networks"), ("deploy: {replicas: 2}", "replicas"),
         ("deploy: {mode: global}", "mode"), ("deploy: {mode: replicated-job}", "mode"), ("scale: 2", "replicas"),
     ])
-    func `own keys are refused, unless it keeps the behaviour of a deployed service`(keys: String, word: String) throws {
+    func `own keys are refused, unless it keeps the behaviour of a deployed service`(keys: String, word: String) throws
+    {
         let message = refusal(file("\(Self.option), \(keys)"))
         #expect(message.hasPrefix("stack.yml:4:") && message.contains(word))
         let stack = try specs(file("\(Self.mode), \(keys)"))

@@ -98,12 +98,12 @@ old_node() {
 case \$1 in --version) echo "swarmctl version $1" ;; *) echo "$2" ;; esac
 END
 }
-for answer in "active 3" "active 0"; do
-  old_node 0.4.0 "$answer"
-  output=$(apt-get install -qq swarmd 2>&1) && fail "the package replaced a daemon of 0.4 that says '$answer'"
+for node in "0.4.0:active 3" "0.4.0:active 0" 0.5.0:16; do
+  old_node "${node%:*}" "${node#*:}"
+  output=$(apt-get install -qq swarmd 2>&1) && fail "the package was installed on the node $node"
   [[ $output == *"to release 0.5 first, or stop all nodes"* ]] || fail "the refusal has no way forward: $output"
 done
-for node in "0.4.0:active 1" "0.1.0:" "0.5.0:active 3"; do
+for node in "0.4.0:active 1" "0.4.0:locked <no value>" 0.1.0: 0.5.0:17 0.5.0:; do
   old_node "${node%:*}" "${node#*:}"
   apt-get install -qq swarmd >/dev/null 2>&1 || fail "the package was refused on the node $node"
 done

@@ -109,13 +109,16 @@ struct AddedSetting: Sendable, Equatable {
     fileprivate func announcement(for service: String) -> Diagnostic? {
         let effect: String
         switch change {
-        case .address(let item): effect = "from now on, the port of \(service) is open only as \(item)"
-        case .noNetwork: effect = "from now on, \(service) has no network"
-        case .sidecar(let partner): effect = "from now on, the traffic of \(service) passes through \(partner)"
-        case .noNewPrivileges: effect = "from now on, the programs of \(service) cannot gain privileges"
-        case .option, .cpuLimit, .independence, .recursion, .volumeLabels: return nil
+        case .address(let item): effect = "the port of \(service) is open only as \(item)"
+        case .noNetwork: effect = "\(service) has no network"
+        case .sidecar(let partner): effect = "the traffic of \(service) passes through \(partner)"
+        case .independence(let partner): effect = "\(service) uses the DNS resolver of \(partner)"
+        case .noNewPrivileges: effect = "the programs of \(service) cannot gain privileges"
+        case .cpuLimit: effect = "\(service) has a CPU limit"
+        case .recursion(_, let mode): effect = "the mounts below a bind mount of \(service) are \(mode)"
+        case .option, .volumeLabels: return nil
         }
-        return Diagnostic(.newRestriction, at: position, path: path, subject: effect, effect)
+        return Diagnostic(.newRestriction, at: position, path: path, subject: effect, "from now on, " + effect)
     }
 
     fileprivate func warning(for service: String) -> Diagnostic {
@@ -146,11 +149,15 @@ extension StackSpecs {
     package var hasAddedSettings: Bool { services.contains { !$0.added.isEmpty || $0.mustJoinNetwork } }
 
     /// Names the settings that begin to restrict a deployed service, because its file may be unchanged.
-    package func newRestrictions(of deployed: [ServiceSpec]) -> [Diagnostic] {
-        services.flatMap { service in
-            guard let old = deployed.first(where: { $0.name == service.spec.name }) else { return [Diagnostic]() }
-            return service.added.filter { !$0.isAdopted(by: old) }.compactMap { $0.announcement(for: old.name) }
+    package func newRestrictions(of deployed: [ServiceSpec]) -> [(service: String, warning: Diagnostic)] {
+        var found: [(service: String, warning: Diagnostic)] = []
+        for service in services {
+            guard let old = deployed.first(where: { $0.name == service.spec.name }) else { continue }
+            for setting in service.added where !setting.isAdopted(by: old) {
+                if let warning = setting.announcement(for: old.name) { found.append((old.name, warning)) }
+            }
         }
+        return found
     }
 
     /// Takes back the settings that would change how a deployed service behaves, and returns a warning for each.

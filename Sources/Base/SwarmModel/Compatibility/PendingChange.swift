@@ -19,8 +19,8 @@ package struct PendingChange: Sendable, Equatable, Codable {
         guard !changes.isEmpty else { return nil }
         var listed: [String] = changes.prefix(maximumListed).map(\.text)
         if changes.count > listed.count { listed.append("and \(changes.count - listed.count) more") }
-        return "at feature level \(FeatureLevel.newest), \(listed.joined(separator: "; ")). `swarmctl swarm features` "
-            + "says how to prepare. The level waits until an admin runs `\(confirmCommand)`"
+        return "at feature level \(FeatureLevel.newest), \(listed.joined(separator: "; ")). With swarmctl 0.6, "
+            + "`swarm features` says how to prepare. Once all nodes are upgraded, an admin runs `\(confirmCommand)`"
     }
 
     enum CodingKeys: String, CodingKey {

@@ -26,7 +26,7 @@ struct StackIntent {
             default: "\"always\""),
         Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
         Flag("prune", .bool, "Remove objects that are no longer in the stack files"),
-        Flag("apply-all-keys", .bool, "Below feature level 18, apply all keys also to services deployed without them"),
+        Flag("apply-all-keys", .bool, "Apply all keys to services deployed without them, even if those stop working"),
         StackBuilds.flag,
     ]
 
@@ -53,6 +53,7 @@ struct StackIntent {
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
+        try StackPreflight.requireSurvival(of: source.restricted, in: intent.rehearsal, invocation)
         return intent
     }
 

@@ -15,7 +15,7 @@ enum StackPreflight {
     /// - Returns: nil if there is nothing to change.
     @discardableResult
     static func run(_ intent: StackIntent, _ invocation: Invocation) async throws -> Rehearsal? {
-        let isPlan: Bool = invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
+        let isPlan: Bool = Self.isPlan(invocation)
         let policyWarnings: [String] = try await check(intent, invocation)
         let rehearsal: Rehearsal? = await rehearse(intent, invocation)
         let (report, console): (RehearsalReport?, Console) = (rehearsal?.report, invocation.console)
@@ -38,6 +38,23 @@ enum StackPreflight {
         }
         try requireSafety(of: rehearsal, invocation)
         return rehearsal
+    }
+
+    /// Fails if one of these services, which ran without one of its keys, would not come back with that key.
+    static func requireSurvival(
+        of services: [String], in rehearsal: Rehearsal?, _ invocation: Invocation
+    ) throws(CommandFailure) {
+        let lasting: [RehearsalReport.Kind] = [.pending, .waiting, .dataLoss]
+        let harmed: [String] = (rehearsal?.report?.findings(.harm) ?? []).filter { lasting.contains($0.kind) }
+            .flatMap(\.services)
+        guard !isPlan(invocation), let name = services.first(where: harmed.contains) else { return }
+        throw CommandFailure(
+            "service \(name) is deployed without one of its keys, and would stop working with it\n"
+                + "Nothing was changed. Remove the cause above or the key, or accept that with --apply-all-keys.")
+    }
+
+    private static func isPlan(_ invocation: Invocation) -> Bool {
+        invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
     }
 
     /// Fails if `--safe` is set and the rehearsal does not show that the deployment is safe.

@@ -53,6 +53,8 @@ enum StackSource {
         let name: String
         let specs: StackSpecs
         let builds: [StackBuild]
+        /// The deployed services that a key begins to restrict, although the file may be unchanged.
+        var restricted: [String] = []
     }
 
     /// The files as the swarm's objects. The warnings of all steps are printed together, also before an error.
@@ -75,13 +77,19 @@ enum StackSource {
         try await StackIntent.requireManager(invocation)
         let swarm: SwarmLevel? = try await SwarmLevel.read(from: invocation.client)
         swarm?.warn(on: invocation.console)
+        var restricted: [String] = []
         if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
             let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
             let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
-            let appliesAll: Bool = swarm?.level ?? .floor >= .newest
-            warnings += appliesAll ? specs.newRestrictions(of: deployed) : specs.keepBehavior(of: deployed)
+            if swarm?.level ?? .floor >= .newest {
+                let restrictions = specs.newRestrictions(of: deployed)
+                warnings += restrictions.map(\.warning)
+                restricted = restrictions.map(\.service)
+            } else {
+                warnings += specs.keepBehavior(of: deployed)
+            }
         }
-        return Translated(project: project, name: name, specs: specs, builds: builds)
+        return Translated(project: project, name: name, specs: specs, builds: builds, restricted: restricted)
     }
 
     private static func warn(of project: Project, _ later: [Diagnostic], _ invocation: Invocation) {

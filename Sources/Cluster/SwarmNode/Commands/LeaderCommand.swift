@@ -79,7 +79,7 @@ package enum LeaderCommand: Sendable {
         case .release: "quarantine.remove"
         case .place(_, let asked): asked.slot == nil ? "service.rebalance" : "service.reassign"
         case .scale: "service.autoscale"
-        case .confirmLevel: "swarm.confirm-level"
+        case .confirmLevel: "feature.confirm"
         case .rotateSecret: nil
         }
     }

@@ -71,7 +71,7 @@ package struct Exemptions {
         if service.isIngressFirst {
             add(
                 "has ingress as the last interface of its next tasks, not as eth0",
-                remedy: "correct its settings that name an interface, such as eth1")
+                remedy: "find its settings that name an interface, such as eth1, to change them right afterwards")
         }
         if failsOverByDefault(service) {
             add(

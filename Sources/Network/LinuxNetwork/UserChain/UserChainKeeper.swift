@@ -58,13 +58,18 @@ struct UserChainKeeper {
 
     var isHolding: Bool { tables.contains(where: hold.holds) }
 
-    /// Until the decision, only the tables that have rules now count.
-    var heldPrograms: [String] {
-        tables.filter { hold.holds($0) && (hold.isDecided || (try? read($0))?.isDormant != false) }.map(\.rawValue)
+    /// The held tables that have rules, or had them a moment ago.
+    mutating func heldPrograms() -> [String] {
+        let held: [FilterTable] = tables.filter(hold.holds)
+        for table in held where (try? read(table))?.isDormant != false { hold.noteRules(in: table) }
+        return held.filter(hold.mayHaveRules).map(\.rawValue)
     }
 
     /// Returns what was changed.
     mutating func release() -> [String] {
+        for program in heldPrograms() {
+            logger.warning("the rules in \(UserChain.name) of \(program) now apply, as the swarm has feature level 18")
+        }
         record(held: [])
         return update(isThorough: true)
     }

@@ -52,7 +52,7 @@ package struct UserChainReview {
             "the rules in \(UserChain.name) of \(programs.joined(separator: " and ")) have no effect, because FORWARD "
                 + "does not jump there first",
             remedy: "check that they admit your clients, and run `\(command)` once. swarmd then keeps that jump, also "
-                + "after a reboot")
+                + "after a reboot. It adds the jump itself in a swarm of feature level 18")
     }
 
     package static func finding(relayedPorts count: Int) -> Finding {

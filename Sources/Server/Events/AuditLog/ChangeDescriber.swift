@@ -42,8 +42,8 @@ package struct ChangeDescriber: Sendable {
 
     /// Returns nil if the commit changed nothing, because what it was based on had changed.
     package mutating func record(of authored: AuthoredChange) -> AuditRecord? {
-        guard let change = authored.changes.first(where: Self.isSubject), let object = change.after ?? change.before,
-            var record = template(authored.author)
+        guard let change = authored.changes.first(where: Self.isSubject) ?? authored.changes.first,
+            let object = change.after ?? change.before, var record = template(authored.author)
         else { return nil }
         record.time = authored.time
         record.position = AuditPosition(stream: record.position.stream, sequence: authored.index, after: authored.after)

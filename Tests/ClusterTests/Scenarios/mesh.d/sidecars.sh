@@ -50,3 +50,22 @@ is "the application's resolver" "nameserver 127.0.0.1" "$(ctl service exec media
 ctl service scale media_two=0 >/dev/null
 is "the other application" one "$(cluster client curl -fsS -m 10 http://198.18.0.11:8086/hostname)"
 ctl stack rm --wait media >/dev/null
+
+echo "== a service that was deployed without its network_mode"
+# deploy_late KEYS: the application has these keys, and its own node.
+deploy_late() {
+  ctl stack deploy --quiet --wait --resolve-image never -c - late 2>&1 <<END
+x-base: &base {image: "busybox:latest", init: true, command: sleep 1d}
+services:
+  vpn: {<<: *base, deploy: {placement: {constraints: [node.hostname==node1]}}}
+  app: {<<: *base, volumes: ["data:/data"], $1}
+volumes: {data: {}}
+END
+}
+deploy_late "deploy: {placement: {constraints: [node.hostname==node2]}}" >/dev/null
+before=$(ctl service ps --quiet late_app)
+output=$(deploy_late "network_mode: 'service:vpn'") && fail "the service was moved away from its data: $output"
+[[ $output == *"late_app is deployed without one of its keys"* ]] || fail "the refusal names no cause: $output"
+is "the task after the refusal" "$before" "$(ctl service ps --quiet late_app)"
+ctl stack rm --wait late >/dev/null
+eventually 30 "the removal of the volume" cluster ctl 2 volume rm late_data

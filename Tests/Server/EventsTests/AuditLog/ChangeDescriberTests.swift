@@ -51,6 +51,8 @@ import Testing
         let level = try #require(try manager.store.recording(FeatureUse(level: .newest)))
         let record = try manager.apply([level, .create(.service(service))], at: 1, action: "service.rollback")
         #expect(record?.action == "service.rollback" && record?.object.id == "s1")
+        let confirmation = try #require(try manager.store.recording(FeatureUse(level: .floor)))
+        #expect(try manager.apply([confirmation], at: 2, action: "feature.confirm")?.action == "feature.confirm")
     }
 
     @Test func `a record covers the entries that its manager applied, and not those of a snapshot`() throws {

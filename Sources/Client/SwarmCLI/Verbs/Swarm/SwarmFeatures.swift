@@ -38,7 +38,7 @@ enum SwarmFeatures {
         }
         guard !lines.isEmpty else { return "" }
         return "\nAt feature level \(FeatureLevel.newest):\n" + lines.joined()
-            + "The level waits until an admin runs `\(PendingChange.confirmCommand)`.\n"
+            + "Once all nodes are upgraded, an admin makes these changes with `\(PendingChange.confirmCommand)`.\n"
     }
 
     private static func text(of report: JSONValue) -> String {
