@@ -4,7 +4,7 @@ package import SwarmModel
 
 /// The stored objects that lack one of today's defaults. The newest feature level gives it to them.
 ///
-/// A new default that could cut off something deployed gets a row in ``changes(of:)`` and a step in ``end(in:)``.
+/// A new default that could cut off something deployed gets a row in ``changes()`` and a step in ``end(in:)``.
 package struct Exemptions {
     private let store: ObjectStore
     private let principal: Principal
@@ -14,13 +14,17 @@ package struct Exemptions {
         (self.store, self.principal) = (store, principal)
     }
 
+    private var failover: FailoverCheck { FailoverCheck(store: store, principal: principal) }
+
     /// What the newest level would close or restrict. It is empty once the swarm has that level.
     package func changes() -> [PendingChange] {
         guard store.featureUse?.reached == nil else { return [] }
         let services: [Service] = store.services.sorted.filter {
             !$0.spec.isOneOff && principal.covers(stack: $0.spec.labels?[StackLabel.namespace])
         }
-        return services.flatMap(changes(of:)) + (principal.stacks == nil ? store.nodes.sorted.compactMap(change) : [])
+        let unchecked: [Service] = failover.unchecked
+        return services.flatMap { changes(of: $0, beside: unchecked) }
+            + (principal.stacks == nil ? store.nodes.sorted.compactMap(change) : [])
     }
 
     /// Ends every exemption, also those that only a rollback would bring back. Each node ends its own.
@@ -47,13 +51,13 @@ package struct Exemptions {
         }
     }
 
-    private func changes(of service: Service) -> [PendingChange] {
+    private func changes(of service: Service, beside unchecked: [Service]) -> [PendingChange] {
         let name: String = service.spec.name
         var changes: [PendingChange] = []
         func add(_ effect: String, remedy: String) {
             changes.append(PendingChange(subject: "service \(name)", text: "service \(name) \(effect)", remedy: remedy))
         }
-        if let targets = FailoverCheck(store: store, principal: principal).uncheckedTargets(of: service) {
+        if let targets = failover.names(of: unchecked, taking: service) {
             add(
                 "no longer reaches a peer through the failover of \(targets)",
                 remedy: "add peers:PORT to its allow.to, and to the allow-to of its stack's policy")

@@ -30,9 +30,17 @@ struct FailoverCheck {
         return cut.compactMap(\.self)
     }
 
-    /// Names the services whose failover takes the caller past its lists. The newest feature level ends that.
-    func uncheckedTargets(of caller: Service) -> String? {
-        let targets: [Service] = targets(of: caller).filter { Self.escapes(caller, through: $0) }
+    /// The services whose failover does not check every caller. The newest feature level leaves none.
+    var unchecked: [Service] {
+        store.services.sorted.filter { !$0.spec.options.failover.isEmpty && $0.imposedRules?.checksCallers != true }
+    }
+
+    /// Names those of the ``unchecked`` services that take the caller past its lists.
+    func names(of unchecked: [Service], taking caller: Service) -> String? {
+        let targets: [Service] = unchecked.filter {
+            $0.id != caller.id && Self.escapes(caller, through: $0)
+                && !Self.networks(of: caller.spec).isDisjoint(with: Self.networks(of: $0.spec))
+        }
         return targets.isEmpty ? nil : names(targets)
     }
 
