@@ -253,7 +253,7 @@ extension StandaloneMachine {
         }
         guard let member = members[id] else { return refuse(.notFound, "No such container: \(id)") }
         let mode = member.wishes.networkMode
-        guard !member.wishes.isOnNone else {
+        guard !member.wishes.isOnNone, !member.isSealed else {
             return refuse(
                 .invalidArgument,
                 "container cannot be connected to multiple networks with one of the networks in private (none) mode")

@@ -33,6 +33,8 @@ package struct StandaloneMember: Sendable, Equatable {
     let dnsOptions: [String]
     /// `--dns-search`.
     let dnsSearch: [String]
+    /// Its record names no network namespace: only its process knows that, and nothing can be added to it.
+    let isSealed: Bool
     let addedCapabilities: [String]?
     /// The volumes that it may write to.
     package let writtenVolumes: [String]
@@ -76,6 +78,7 @@ package struct StandaloneMember: Sendable, Equatable {
         nameservers = spec?.dnsConfig?.nameservers ?? []
         dnsSearch = spec?.dnsConfig?.search ?? []
         dnsOptions = spec?.dnsConfig?.options ?? []
+        isSealed = wishes.networkMode == "none" && info.request?.network == ContainerRequest.NetworkMode.none
         writtenVolumes = info.mounts.filter { $0.type == "volume" && $0.isWritable }.map(\.name)
         lastExit = info.finishedAt
     }
@@ -83,7 +86,7 @@ package struct StandaloneMember: Sendable, Equatable {
     /// Whether it has a network namespace of its own making, with or without networks in it: a container that has left
     /// its last network may join another.
     var usesNamespace: Bool {
-        wishes.networkMode != "host" && !wishes.networkMode.hasPrefix("container:")
+        !isSealed && wishes.networkMode != "host" && !wishes.networkMode.hasPrefix("container:")
     }
 
     package var isBeingStarted: Bool {
