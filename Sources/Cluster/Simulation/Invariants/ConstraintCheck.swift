@@ -7,7 +7,7 @@ import SwarmModel
 enum ConstraintCheck {
     static func check(_ commits: [Commit], from before: ObjectStore, to after: ObjectStore) throws(Violation) {
         let new: [Commit] = commits.filter { $0.index > before.index }
-        // No commits lead to the first state of a cluster that was made anew.
+        // No commits lead to the first state of a cluster that was created again.
         guard new.first?.previousIndex == before.index else {
             for task in after.tasks.sorted { try check(task, formerly: before.tasks[task.id], in: after) }
             return
