@@ -335,6 +335,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
         get { fields.ingressFirstNetworks } _modify { yield &fields.ingressFirstNetworks }
     }
     package var imposedRules: ImposedRules? { get { fields.imposedRules } _modify { yield &fields.imposedRules } }
+    /// It is nil unless the service has several tasks, and a named local volume that they all mount.
+    package var volumeSharing: VolumeSharing? { get { fields.volumeSharing } _modify { yield &fields.volumeSharing } }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -389,6 +391,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
         var isRotationUpdate: Bool?
         var ingressFirstNetworks: [String]?
         var imposedRules: ImposedRules?
+        var volumeSharing: VolumeSharing?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", spec = "Spec",
@@ -400,7 +403,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
                 placementState = "PlacementState", scalingDecisions = "ScalingDecisions", volumeRule = "VolumeRule",
                 isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
                 secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
-                ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules"
+                ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules",
+                volumeSharing = "VolumeSharing"
         }
     }
 

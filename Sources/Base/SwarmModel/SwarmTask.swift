@@ -48,6 +48,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var listeners: Listeners?
     /// The paths at which a `VOLUME` of the image has given the task an anonymous volume.
     package var imageVolumes: [String]?
+    /// What the node has seen at the task's writable mounts, in the order of their paths.
+    package var mounts: [MountFinding]?
     /// Use ``reason``.
     package var storedReason: StatusReason?
     package var reasonDigest: UInt32?
@@ -92,6 +94,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
             reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes", roleReport = "RoleReport", shownRole = "Role"
+        case mounts = "Mounts"
     }
 }
 

@@ -6,11 +6,16 @@ extension ObjectStore {
     private static let maximumNamedNodes = 20
 
     /// The level that the leader has recorded as reached, while every node supports it. Nodes that are down count too.
-    /// It is never below ``featureLevelInUse``, because a node under that level takes no part in the swarm.
+    /// A node under ``featureLevelInUse`` does not count, because it takes no part in the swarm.
     package var featureLevel: FeatureLevel {
-        var lowest: FeatureLevel = featureUse?.reached ?? .floor
+        var lowest: FeatureLevel = .newest
         nodes.forEach { lowest = min(lowest, $0.description.featureLevel) }
-        return max(lowest, featureLevelInUse)
+        return min(max(lowest, featureLevelInUse), featureUse?.reached ?? .floor)
+    }
+
+    /// Whether every node can carry out what release 0.5 cannot. Pending changes may still hold ``featureLevel`` back.
+    package var hasUpgradedNodes: Bool {
+        featureLevelInUse >= .newest || nodes.count { !$0.description.isOfNewestLevel } == 0
     }
 
     /// A node below this level cannot be a member.

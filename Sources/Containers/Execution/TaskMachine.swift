@@ -153,6 +153,9 @@ package struct TaskMachine: Sendable, Equatable {
         case .imageVolumesFound(let paths):
             status.imageVolumes = paths.isEmpty ? nil : paths
             return []
+        case .mountsFound(let findings):
+            status.mounts = findings.isEmpty ? nil : findings
+            return []
         case .started(let pid): return started(pid, at: time)
         case .draining(let message):
             guard isDraining else { return [] }

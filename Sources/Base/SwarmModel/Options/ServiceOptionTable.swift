@@ -303,6 +303,10 @@ package struct ServiceOptionTable: Sendable {
         "volume.single-writer", .bool, default: false, scope: .protection("a second task can write to its volumes"),
         help: "Let no second task write to a volume while one of the service's tasks does")
 
+    package let volumePerNode = ServiceOption(
+        "volume.per-node", .bool, default: false, scope: .policy,
+        help: "Spread the replicas over the nodes, each of which has its own copy of the service's named volumes")
+
     package let volumeWaitFor = ServiceOption<[String]>(
         "volume.wait-for", .list("names of services", maximum: OldServiceWait.maximumCount), default: [],
         scope: .protection("it can start beside the service that it was to replace"),

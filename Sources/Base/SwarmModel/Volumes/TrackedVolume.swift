@@ -102,12 +102,21 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var isBehind: Bool?
     /// The nodes that have had the current copy beside its own node, and so have an image of that node's disk.
     package var clones: [ObjectID]?
+    /// Set if the volume belongs to one slot, and no spec has its name.
+    package var slot: SlotMount?
+    /// The database whose files a node has seen in it.
+    package var database: Database?
 
     package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)
     }
 
-    package var claim: VolumeClaim { VolumeClaim(name: name, copy: copy, origin: origin) }
+    package var claim: VolumeClaim {
+        var claim = VolumeClaim(name: name, copy: copy, origin: origin)
+        claim.path = slot?.path
+        claim.namedVolume = slot?.namedVolume
+        return claim
+    }
 
     /// The same across moves, and another after a restore or an empty start. Backups are tagged with it.
     package var history: String { movedFrom ?? copy.id }

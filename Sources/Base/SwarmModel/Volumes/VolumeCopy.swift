@@ -36,6 +36,10 @@ package struct VolumeClaim: Sendable, Hashable, Codable {
     package var copy: VolumeCopy
     /// Nil once the node has confirmed that it has the copy.
     package var origin: VolumeOrigin?
+    /// Set if the volume is its slot's own. The container gets it at this path, whatever name the spec has there.
+    package var path: String?
+    /// The name in the spec, if it has one there. With the origin `existing`, the node's volume of that name is the copy.
+    package var namedVolume: String?
 
     package init(name: String, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.copy, self.origin) = (name, copy, origin)

@@ -107,7 +107,7 @@ extension ServiceSpec {
         return replicas > 1 ? "several replicas" : nil
     }
 
-    private var givesNodeToOneTask: Bool {
+    var givesNodeToOneTask: Bool {
         isGlobal || taskTemplate.maxReplicasPerNode == 1 || options.placementSticky
             || options.placementAvoid.contains { target in
                 let stack: String = target.stack ?? labels?[StackLabel.namespace] ?? ""
@@ -118,5 +118,5 @@ extension ServiceSpec {
 
 extension String {
     /// Searching for a text is slow, and few names have a template.
-    fileprivate func hasTemplate(_ field: String) -> Bool { utf8.contains(UInt8(ascii: "{")) && contains(field) }
+    package func hasTemplate(_ field: String) -> Bool { utf8.contains(UInt8(ascii: "{")) && contains(field) }
 }

@@ -1,0 +1,26 @@
+/// Ties a tracked volume to one slot, whose spec does not have the volume's name.
+///
+/// It is an unnamed volume, or the slot's own copy of a named volume that each node has separately.
+package struct SlotMount: Sendable, Hashable, Codable {
+    /// The slot of a global service, whose task is the one on the volume's node.
+    package static let onEachNode: Int = 0
+
+    package var serviceID: ObjectID
+    /// A named volume's copy outlives its service, and goes to the next one of this name.
+    package var serviceName: String
+    package var slot: Int
+    /// The normalized path in the container.
+    package var path: String
+    /// The name in the spec. It is nil for an unnamed volume.
+    package var namedVolume: String?
+    /// The slot has ended, or has another volume. The node makes an old copy of this one, and the record then ends.
+    package var isReleased: Bool = false
+
+    package init(of service: Service, slot: Int, path: String, namedVolume: String? = nil) {
+        serviceID = service.id
+        serviceName = service.spec.name
+        self.slot = slot
+        self.path = path
+        self.namedVolume = namedVolume
+    }
+}
