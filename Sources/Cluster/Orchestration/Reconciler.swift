@@ -205,7 +205,8 @@ extension Workspace {
         let filled = slots(of: service).values.filter { $0.isFilled(under: service.spec) }
         if count < allowed {
             let resting = memory[service.id]?.resting.compactMap { $0.value.isFilled ? $0.key : nil } ?? []
-            for number in service.freeSlotNumbers(allowed - count, taken: Set(filled.map(\.key) + resting)) {
+            let taken = Set(filled.map(\.key) + resting)
+            for number in store.freeSlotNumbers(of: service, allowed - count, taken: taken) {
                 guard !draft.isFull else { return revisit(at: now) }
                 createTask(of: service, in: .number(number), desired: .ready)
             }
@@ -216,7 +217,8 @@ extension Workspace {
         let leaving = ScaleDown(service: service, nodes: store.nodes, dataNode: dataNode).victims(among: filled)
         if let stored = store.services[service.id] {
             guard draft.accepts(.service, service.id) else { return revisit(at: now) }
-            draft.put(.service(volumeNodes.storing(leaving.map(\.key), in: stored)))
+            let keys = leaving.map(\.key)
+            draft.put(.service(store.notingLastSlots(keys, in: volumeNodes.storing(keys, in: stored))))
         }
         let cause: StopCause = wanted > 0 ? .scaleDown : .scaleToZero
         // The worst go first, so that the best is the one that stays if it is the last to serve.

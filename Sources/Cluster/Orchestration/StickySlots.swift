@@ -1,5 +1,6 @@
 import Scheduling
 import Store
+import SwarmCore
 import SwarmModel
 
 /// Records the node of each sticky slot in the service, where it outlives the slot's tasks and their history.
@@ -37,12 +38,43 @@ extension Workspace {
     }
 }
 
-extension Service {
-    /// The numbers for new slots. Sticky slots that have volumes on a node come back before others are opened.
-    func freeSlotNumbers(_ count: Int, taken: Set<SlotKey>) -> [Int] {
-        let bound = slotNodes
-        let returning = bound.keys.sorted().filter { !taken.contains(.number($0)) }.prefix(count)
-        let others = (1...).lazy.filter { !taken.contains(.number($0)) && bound[$0] == nil }
-        return Array(returning) + Array(others.prefix(count - returning.count))
+extension ObjectStore {
+    /// A member that was the primary last is looked for in so many slots.
+    private static let searchedSlots: ClosedRange<Int> = 1...64
+
+    /// The numbers for new slots. Those with the newest data come back before others are opened.
+    func freeSlotNumbers(of service: Service, _ count: Int, taken: Set<SlotKey>) -> [Int] {
+        let known: [Int] =
+            [lastPrimary(of: service)].compactMap(\.self) + (service.placementState?.lastSlots ?? [])
+            + service.slotNodes.keys.sorted()
+        var seen: Set<Int> = []
+        let returning: [Int] = Array(
+            known.filter { seen.insert($0).inserted && !taken.contains(.number($0)) }.prefix(count))
+        let others = (1...).lazy.filter { [seen] in !taken.contains(.number($0)) && !seen.contains($0) }
+        return returning + Array(others.prefix(count - returning.count))
+    }
+
+    /// The service with its ``PlacementState/lastSlots`` after a scale-down, which may take several plans.
+    func notingLastSlots(_ leaving: [SlotKey], in stored: Service) -> Service {
+        let hasVolumes: Bool =
+            volumes.slots.has(stored.id) || volumes.mounts(of: stored.id).contains(where: \.isPerSlot)
+        var numbers: Set<Int> = []
+        for case .number(let number) in leaving where number <= VolumeNodes.maximumStored { numbers.insert(number) }
+        var service: Service = stored
+        service.editPlacement { state in
+            let noted: [Int]? = state.lastSlots.flatMap { numbers.isSubset(of: $0) ? $0 : nil }
+            state.lastSlots = stored.spec.replicas == 0 && hasVolumes ? noted ?? numbers.sorted() : nil
+        }
+        return service
+    }
+
+    /// The records outlive the slots, and the service too.
+    private func lastPrimary(of service: Service) -> Int? {
+        guard service.spec.options.hasPrimaryProbe else { return nil }
+        let mounts: [VolumeMount] = volumes.mounts(of: service.id).filter { $0.isPerSlot && $0.isWritable }
+        let terms: [(Timestamp, Int)] = Self.searchedSlots.flatMap { slot in
+            mounts.compactMap { volumes[$0.name(inSlot: slot)]?.primarySince }.map { ($0, slot) }
+        }
+        return terms.max(by: <)?.1
     }
 }

@@ -185,7 +185,8 @@ struct Workspace<Generator: RandomNumberGenerator> {
     /// Whether a task's node is gone, has been silent for too long or is draining, so that the task must go.
     func mustLeaveNode(_ task: SwarmTask) -> Bool {
         guard let id = task.nodeID, task.partnerID == nil else { return false }
-        return store.nodes[id].map { $0.hasLost(task) || $0.spec.availability == "drain" } ?? true
+        return store.nodes[id].map { $0.hasLost(task) || $0.spec.availability == "drain" && !store.staysInDrain(task) }
+            ?? true
     }
 
     /// Whether the place of a slot takes new tasks: a global service's only while its node is up and active.

@@ -171,7 +171,9 @@ package struct Scheduler {
     mutating func record(_ choice: Choice, for task: inout SwarmTask, _ placer: inout ServicePlacer) {
         switch choice.decision {
         case .node(let position):
-            task.volumeClaims = choice.volumes?.claim(on: ledger.nodes[position], in: &draft)
+            let claims: [VolumeClaim] =
+                choice.volumes?.claim(on: ledger.nodes[position], in: &draft) ?? draft.store.claims(ofGlobal: task)
+            task.volumeClaims = claims.isEmpty ? nil : claims
             if case .arriving = choice.volumes?.rule { task.volumeWait = .arriving } else { task.volumeWait = nil }
             task.nodeID = ledger.nodes[position].id
             task.status.state = .assigned

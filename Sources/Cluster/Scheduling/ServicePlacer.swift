@@ -198,6 +198,7 @@ struct ServicePlacer {
         switch volumes.rule {
         case .anywhere: return nil
         case .waits(let wait, let cause): return .waitsForVolume(volumes.message(cause), wait)
+        case .bound(let home): return decide(task, boundTo: home, filters, ledger, store)
         case .arriving(let node):
             // The group's partners arrive too.
             filters.affinity = AffinityFilter()
@@ -229,6 +230,26 @@ struct ServicePlacer {
             }
             return waits(.needsMove, "but: \(refusal.text(1)); it moves when another node suits all its services")
         }
+    }
+
+    private func decide(
+        _ task: SwarmTask, boundTo home: FolderHomes.Home, _ filters: FilterChain, _ ledger: NodeLedger,
+        _ store: ObjectStore
+    ) -> Decision {
+        func waits(_ cause: String, _ reason: StatusReason = .folderNode) -> Decision {
+            .waits("no suitable node (\(home.subject) has its data on \(home.hostname), \(cause))", reason)
+        }
+        guard let position = ledger.positions[home.node] else { return waits("which was removed") }
+        let node: Node = ledger.nodes[position]
+        guard node.status.state == "ready", !node.description.isRuntimeUnresponsive else {
+            return waits("which is not available")
+        }
+        guard let refusal = filters.refusal(ifAvailable: position, ledger, tally) else {
+            return history.isVacating(task, node.id) ? waits("where its last task is stopping") : .node(position)
+        }
+        let lacksRoom: Bool = [.resources, .devices, .hostPort, .maxReplicas].contains(refusal)
+        let isBeside: Bool = lacksRoom && !task.isStandby && history.servingNode(of: task) == node.id
+        return waits("but: " + refusal.text(1), isBeside ? .noRoomBesidePredecessor : .folderNode)
     }
 
     private static func hasStoppingTask(on node: ObjectID, _ store: ObjectStore) -> Bool {

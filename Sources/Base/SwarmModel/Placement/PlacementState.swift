@@ -24,6 +24,8 @@ package struct PlacementState: Sendable, Hashable, Codable {
     package var slotNodes: [String: ObjectID]?
     /// The node with the local volumes of each slot that a scale-down has removed, by the slot's number.
     package var volumeNodes: [String: ObjectID]?
+    /// The slots that the service had when it was scaled to 0, if they have volumes of their own. They return first.
+    package var lastSlots: [Int]?
     /// True from `service rebalance` until nothing is left to move.
     package var isRebalanceRequested: Bool?
     /// By the ID of the node that was to get the task.
@@ -34,6 +36,7 @@ package struct PlacementState: Sendable, Hashable, Codable {
     enum CodingKeys: String, CodingKey {
         case slotNodes = "SlotNodes"
         case volumeNodes = "VolumeNodes"
+        case lastSlots = "LastSlots"
         case isRebalanceRequested = "RebalanceRequested"
         case moveFailures = "MoveFailures"
     }

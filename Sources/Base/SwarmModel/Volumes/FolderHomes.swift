@@ -22,6 +22,8 @@ package struct FolderHomes: ResourcePayload, Equatable {
         /// This is such as `path /srv/db`, for messages.
         package var subject: String { mounts.first.flatMap(WritableStorage.init)?.description ?? "its folder" }
 
+        package func has(_ mount: Mount) -> Bool { mounts.contains { $0.source == mount.source } }
+
         /// Whether a task with this spec would write to one of the folders.
         package func isUsed(by template: TaskSpec) -> Bool {
             let own: StorageIndex<WritableStorage> = StorageIndex(mounts.compactMap(WritableStorage.init))

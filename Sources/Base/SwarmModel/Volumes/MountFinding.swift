@@ -40,3 +40,8 @@ package struct MountFinding: Sendable, Hashable, Codable {
         case files = "Files", server = "Server"
     }
 }
+
+extension SwarmTask {
+    /// Whether its node has seen data that the swarm may have to keep track of.
+    package var hasFoundData: Bool { status.mounts?.contains { $0.isWritten || $0.database != nil } == true }
+}

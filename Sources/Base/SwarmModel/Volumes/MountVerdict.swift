@@ -41,6 +41,12 @@ package struct MountVerdict: Sendable, Equatable, Codable {
     package var source: String
     /// False for what the task only reads, for sockets and devices, and for memory.
     package var holdsData: Bool = true
+    /// Whether a task is known to have put data there.
+    package var hasData: Bool?
+    /// The database whose files lie there.
+    package var database: Database?
+    /// The node that the task stays on for this folder.
+    package var boundNode: String?
     package var fate: Fate = .eachNode
     package var fateReason: String = ""
     package var backup: Backup = .notAsked
@@ -79,7 +85,7 @@ package struct MountVerdict: Sendable, Equatable, Codable {
     enum CodingKeys: String, CodingKey {
         case service = "Service", path = "Path", kind = "Kind", source = "Source", holdsData = "HoldsData"
         case fate = "Fate", fateReason = "FateReason", backup = "Backup", backupReason = "BackupReason"
-        case warnings = "Warnings"
+        case warnings = "Warnings", hasData = "HasData", database = "Database", boundNode = "BoundNode"
     }
 }
 

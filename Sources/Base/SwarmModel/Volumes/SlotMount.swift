@@ -23,4 +23,7 @@ package struct SlotMount: Sendable, Hashable, Codable {
         self.path = path
         self.namedVolume = namedVolume
     }
+
+    /// A slot's own copy of a named volume has this name, followed by the slot's number.
+    package static func prefix(ofCopiesOf volume: String) -> String { volume + "." }
 }

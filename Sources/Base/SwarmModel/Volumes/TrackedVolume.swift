@@ -104,6 +104,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var clones: [ObjectID]?
     /// Set if the volume belongs to one slot, and no spec has its name.
     package var slot: SlotMount?
+    /// Set if it is the copy that a cluster's member has of a named volume. It follows from the spec who uses it.
+    package var member: SlotMount?
     /// The database whose files a node has seen in it.
     package var database: Database?
 
@@ -113,8 +115,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
 
     package var claim: VolumeClaim {
         var claim = VolumeClaim(name: name, copy: copy, origin: origin)
-        claim.path = slot?.path
-        claim.namedVolume = slot?.namedVolume
+        claim.path = (slot ?? member)?.path
+        claim.namedVolume = (slot ?? member)?.namedVolume
         return claim
     }
 

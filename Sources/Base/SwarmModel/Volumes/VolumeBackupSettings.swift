@@ -103,6 +103,9 @@ extension ServiceOptions {
 
 extension ServiceSpec {
     package var hasTrackableVolume: Bool {
-        writableStorage.contains { $0.kind == .volume && $0.isLocal && ($0.access == .single || $0.access == .perSlot) }
+        let staysTogether: Bool = settingForSpreading == nil && !isSidecar
+        return writableStorage.contains {
+            $0.kind == .volume && $0.isLocal && ($0.access == .single || $0.access == .perSlot || staysTogether)
+        }
     }
 }

@@ -6,6 +6,16 @@ package enum VolumeSharing: String, Sendable, Codable {
     case together
     /// They are members of a cluster, and no two of them have the same copy.
     case never
+
+    private static let otherFolders: [String] = [
+        "conf", "cert", "secret", "backup", "archive", "snapshot", "plugin", "entrypoint",
+    ]
+
+    /// Whether a cluster's member keeps its own data at this normalized path, and not what all members read or save.
+    package static func isForOneMember(_ path: String) -> Bool {
+        let isOther: Bool = !path.hasSuffix("/configdb") && otherFolders.contains { path.contains($0) }
+        return !isOther && !ContainerPath.isTemporary(path) && !ContainerPath.isPath(path, in: "/etc")
+    }
 }
 
 extension ServiceSpec {

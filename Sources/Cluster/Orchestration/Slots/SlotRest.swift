@@ -70,8 +70,12 @@ extension Workspace {
 
     /// The records of volumes wake services, but no slots.
     private func dependsOnVolumes(_ task: SwarmTask, of service: Service, _ mounts: [VolumeMount]) -> Bool {
-        guard task.volumeClaims == nil else { return true }
+        guard task.volumeClaims == nil, !store.volumes.slots.has(service.id) else { return true }
+        let keepsUnnamed: Bool = !service.spec.isJob && task.status.mounts?.contains(where: \.needsKeeping) == true
+        if keepsUnnamed || !task.writtenFolders(of: service).isEmpty { return true }
         guard !mounts.isEmpty else { return false }
+        // A spread replica may take its copy along once another node has room.
+        if task.isLive, task.nodeID == nil, task.volumeNode != nil { return true }
         return mounts.contains(where: \.hasOneSlot)
             || task.isLive && store.volumeMounts(of: service, in: task.spec).contains(where: \.hasOneSlot)
     }

@@ -15,13 +15,14 @@ extension Workspace {
     mutating func planMoves(of service: Service) -> Bool {
         for slot in sortedSlots(of: service) {
             guard case .number(let number) = slot.key else { continue }
+            guard !slot.live.contains(where: { tasksAwaitingMove.contains($0.id) }) else { continue }
             let claimed: Set<String> = Set(slot.live.flatMap { $0.volumeClaims ?? [] }.map(\.name))
             let names: [String] = store.trackedVolumes(of: service, slot: number)
             let leaving: [SwarmTask] = slot.live.filter { task in
                 guard task.volumeWait == nil, !claimed.isDisjoint(with: names),
                     let node = store.nodes[task.nodeID ?? ""], !node.hasLost(task)
                 else { return false }
-                return node.spec.availability == "drain" || violatesPlacement(task, service)
+                return mustLeaveNode(task) || violatesPlacement(task, service)
             }
             let isWaiting: Bool = slot.live.contains { $0.volumeWait == .needsMove }
             guard isWaiting || !leaving.isEmpty || names.contains(where: { store.volumes[$0]?.moveFailure != nil })
@@ -34,7 +35,7 @@ extension Workspace {
     }
 
     /// Returns whether the data moves, now or later. Its tasks then keep running until it does.
-    private mutating func planMove(of group: VolumeGroup) -> Bool {
+    mutating func planMove(of group: VolumeGroup, excluding unsuitable: Set<ObjectID> = []) -> Bool {
         if group.volumes.contains(where: { store.volumes.activeOperation(on: $0.name)?.action == .move }) {
             return true
         }
@@ -42,7 +43,7 @@ extension Workspace {
             if group.tasks.allSatisfy({ $0.nodeID != nil }) { edit(group) { $0.moveFailure = nil } }
             return false
         }
-        guard let target = target(for: group) else {
+        guard let target = target(for: group, excluding: unsuitable) else {
             // Room may appear when another service's task stops.
             awaitsOtherService = true
             edit(group) { $0.moveFailure?.returningServices = [] }
@@ -67,7 +68,7 @@ extension Workspace {
     }
 
     /// Nil if the data cannot move by itself. Another node is tried before the one that has just failed.
-    private mutating func target(for group: VolumeGroup) -> ObjectID? {
+    private mutating func target(for group: VolumeGroup, excluding unsuitable: Set<ObjectID>) -> ObjectID? {
         let binding: [TrackedVolume] = group.volumes.filter(\.hasData)
         guard !binding.isEmpty, !binding.contains(where: store.isLost),
             !group.members.contains(where: { $0.service.spec.options.placementSticky })
@@ -80,8 +81,10 @@ extension Workspace {
         let failed: Set<ObjectID> = Set(binding.compactMap(\.moveFailure?.target))
         let full: Set<ObjectID> = Set(
             binding.flatMap { $0.moveFailure?.stops ?? [] }.filter { $0.fault == .noRoom }.map(\.target))
-        return targets.best(for: group, excluding: failed.union(full)) ?? targets.best(for: group, excluding: full)
-            ?? targets.best(for: group, excluding: [])
+        return [failed.union(full), full, []].lazy.compactMap {
+            targets.best(for: group, excluding: unsuitable.union($0))
+        }
+        .first
     }
 
     /// A service has one move or scheduled backup at a time. `cause` is nil for one that interrupts no task.

@@ -79,7 +79,8 @@ package struct NewVolumeOperation {
                 .conflict,
                 "it needs a node that is ready, is not drained, and meets the constraints of \(service.spec.name)")
         }
-        let others: [String] = store.trackedVolumes(of: service, slot: settings.slot).filter { $0 != source.volume }
+        let others: [String] = store.trackedVolumes(of: service, slot: settings.slot)
+            .filter { $0 != source.volume && store.volumes[$0]?.slot == nil }
         let items: [VolumeOperation.Item] = ([source.volume] + others).map { .init(name: $0, source: nil, copy: nil) }
         var verification: VolumeOperation = try operation(.verify, items, on: node, stopping: [])
         (verification.restore, verification.verification) = (source, settings)

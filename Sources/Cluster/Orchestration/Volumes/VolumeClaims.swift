@@ -7,14 +7,15 @@ import SwarmModel
 extension Workspace {
     /// Runs before anything else changes the service's tasks. Returns false if the draft is full.
     mutating func reconcileVolumes(of service: Service) -> Bool {
-        let hasMounts: Bool = !store.volumes.mounts(of: service.id).isEmpty
+        guard followFindings(of: service) else { return false }
+        let hasMounts: Bool = !store.volumes.mounts(of: service.id).isEmpty || store.volumes.slots.has(service.id)
         var tasks: [SwarmTask] = awakeSlots(of: service).tasks.filter { hasMounts || $0.volumeClaims != nil }
         guard hasMounts || !tasks.isEmpty, !service.spec.isGlobal else { return true }
         tasks.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         for task in tasks {
             guard !draft.isFull else { return false }
             recordStart(of: task)
-            guard task.isLive, let slot = task.slot else { continue }
+            guard let task = store.tasks[task.id], task.isLive, let slot = task.slot else { continue }
             let names: [String] = store.trackedVolumes(of: service, slot: slot, in: task.spec)
             for var record in names.compactMap({ store.volumes[$0] }) {
                 let hasOutage: Bool = record.lossDelay != nil || record.keptUntil != nil || task.volumeWait != nil
@@ -109,7 +110,10 @@ extension Workspace {
                 guard record.copy != claim.copy || record.node != node.id else { continue }
                 return replaceAtOnce(task, of: service)
             }
-            guard !isApart(fromDataOfSidecar: name, task, of: service) else { continue }
+            guard store.volumes[name]?.slot == nil, !isApart(fromDataOfSidecar: name, task, of: service) else {
+                continue
+            }
+            if readsEmptyTwin(of: name, task, of: service) { return replaceAtOnce(task, of: service) }
             // After a scale-down or an upgrade, it may not be clear yet which node's copy goes on.
             elsewhere = elsewhere ?? volumes(of: tasks, of: service, outside: node)
             let isSplit: Bool = elsewhere?.contains(name) == true
@@ -152,6 +156,15 @@ extension Workspace {
         return mounts(of: name, task, of: service).allSatisfy { $0.sidecar != nil }
     }
 
+    /// Replicas that only read a volume may have been placed before its writer.
+    private func readsEmptyTwin(of name: String, _ task: SwarmTask, of service: Service) -> Bool {
+        guard service.volumeSharing == .together, let record = store.volumes[name], record.node != task.nodeID,
+            store.isBinding(record)
+        else { return false }
+        return !mounts(of: name, task, of: service).contains(where: \.isWritable)
+            && !store.isKeptApart(service, from: record)
+    }
+
     /// Whether a scale-down has left the service's only task on another node's copy. The recorded one is not given up.
     private func hasLeftData(of name: String, on node: Node, _ service: Service) -> Bool {
         guard let record = store.volumes[name], record.hasData, record.node != node.id else { return false }
@@ -171,6 +184,7 @@ extension Workspace {
             store.volumes[name] ?? TrackedVolume(name: name, stack: stack, copy: first, origin: .existing)
         if store.volumes[name] == nil {
             record.replaceCopy(with: first, origin: .existing, on: node, hasData: hasStarted(task, on: name))
+            draft.noteMember(in: &record, for: task, of: service, on: node.id)
         } else if record.node != node.id {
             let writes: Bool = mounts(of: name, task, of: service).contains(where: \.isWritable)
             guard writes, store.volumes.activeOperation(on: name) == nil else { return nil }
@@ -197,9 +211,4 @@ extension Workspace {
     private func otherUsers(of record: TrackedVolume, than service: Service) -> [Service] {
         store.servicesUsingData(of: record).filter { $0.id != service.id }
     }
-}
-
-extension SwarmTask {
-    /// A container that ran while its daemon was down has only an exit code.
-    fileprivate var hasStarted: Bool { runningSince != nil || status.startedContainer != nil }
 }

@@ -213,6 +213,10 @@ struct MoveReason {
                 return
             }
         }
-        return nil
+        let owners: [Node] = group.volumes.compactMap { $0.node.flatMap { store.nodes[$0] } }
+        guard group.activeMembers.allSatisfy(\.service.spec.isJob),
+            let drained = owners.first(where: { $0.spec.availability == "drain" })
+        else { return nil }
+        text = "\(drained.displayName) is drained"
     }
 }

@@ -20,6 +20,7 @@ extension Workspace {
                 draft.removeVolume(name)
             }
         }
+        releaseUnownedVolumes()
         let all: [VolumeOperation] = store.volumes.operations
         let finished: [VolumeOperation] = all.filter { !$0.isActive }
             .sorted { ($0.endedAt ?? now, $0.id) > ($1.endedAt ?? now, $1.id) }
@@ -31,6 +32,7 @@ extension Workspace {
             guard !draft.isFull else { return revisit(at: now) }
             advance(operation)
         }
+        moveIdleVolumes()
     }
 
     private mutating func advance(_ stored: VolumeOperation) {

@@ -70,7 +70,8 @@ struct PendingTasks {
     /// Whether a task's slot makes no difference to whether some node takes it.
     private func isUniform(_ group: ParkedTasks.Group) -> Bool {
         guard let service = store.services[group.sample.serviceID ?? ""], !service.spec.isOneOff,
-            !service.spec.options.placementSticky,
+            !service.spec.options.placementSticky, !store.volumes.slots.has(service.id),
+            store.volumes.folders[service.spec.name] == nil,
             !store.volumeMounts(of: service, in: group.sample.spec).contains(where: { $0.hasOneSlot || $0.isPerSlot })
         else { return false }
         // Affinities do not keep a task from starting beside the one that it replaces.

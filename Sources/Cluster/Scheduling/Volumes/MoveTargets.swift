@@ -27,14 +27,28 @@ package struct MoveTargets {
         guard let position = ledger.positions[node], ledger.isAvailable[position] else {
             return "it is not ready and active"
         }
-        return obstacle(for: candidates(of: group), at: position)
+        return obstacle(toMembersOf: group)(ledger.nodes[position])
+            ?? obstacle(for: candidates(of: group), at: position)
+    }
+
+    /// A folder binds its service also while that has no task.
+    private func obstacle(toMembersOf group: VolumeGroup) -> (Node) -> String? {
+        let bound: [(name: String, home: FolderHomes.Home)] = group.members.compactMap { member in
+            store.home(of: member.service, slot: member.slot).map { (member.service.spec.name, $0) }
+        }
+        return { node in
+            bound.first { $0.home.node != node.id }
+                .map { "service \($0.name) stays with \($0.home.subject) on \($0.home.hostname)" }
+        }
     }
 
     /// The best of the nodes that can take the group, without the `excluded` ones.
     package func best(for group: VolumeGroup, excluding excluded: Set<ObjectID>) -> ObjectID? {
         let all: [Candidate] = candidates(of: group)
+        let folders: (Node) -> String? = obstacle(toMembersOf: group)
         let allowed: [Bool] = ledger.nodes.indices.map {
-            ledger.isAvailable[$0] && !excluded.contains(ledger.nodes[$0].id) && obstacle(for: all, at: $0) == nil
+            ledger.isAvailable[$0] && !excluded.contains(ledger.nodes[$0].id) && folders(ledger.nodes[$0]) == nil
+                && obstacle(for: all, at: $0) == nil
         }
         // Data that is on a suitable node need not move.
         let owners: [Int] = group.volumes.filter(\.hasData).compactMap { ledger.positions[$0.node ?? ""] }

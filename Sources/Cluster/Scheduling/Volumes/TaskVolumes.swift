@@ -11,6 +11,8 @@ struct TaskVolumes {
         case withData(on: ObjectID, mayReturn: Bool)
         /// The node is the target of a move.
         case arriving(on: ObjectID)
+        /// A host folder keeps it on that node, even if that is drained.
+        case bound(FolderHomes.Home)
         case waits(VolumeWait, String)
     }
 
@@ -24,19 +26,37 @@ struct TaskVolumes {
     /// A user has given the data up, so nothing waits for its former node.
     private(set) var isGivenUp: Bool = false
 
-    /// Nil if the task has no tracked volume.
+    /// Nil if the task has no tracked volume, and is bound to no folder.
     init?(of task: SwarmTask, in store: ObjectStore) {
-        guard task.spec.containerSpec?.mounts?.isEmpty == false || task.sidecars != nil, let slot = task.slot,
-            let own = store.services[task.serviceID ?? ""]
+        guard let id = task.serviceID, let slot = task.slot,
+            task.spec.containerSpec?.mounts?.isEmpty == false || task.sidecars != nil || store.volumes.slots.has(id),
+            let own = store.services[id]
         else { return nil }
         let parent: Service? = store.parent(of: own.spec)
         let names: [String] =
             parent == nil
             ? store.trackedVolumes(of: own, slot: slot, in: task.spec) : store.trackedVolumes(ofCommand: own)
-        guard let first = names.first else { return nil }
+        let home: FolderHomes.Home? = store.home(of: own, slot: slot, in: task.spec)
+        guard let first = names.first ?? home?.subject else { return nil }
         (self.task, self.service, self.names, subject) = (task, parent ?? own, names, first)
-        rule = findRule(in: store)
+        rule = names.isEmpty ? .anywhere(preferred: nil) : findRule(in: store)
+        rule = rule(with: home, in: store)
         if parent != nil { rule = ruleForCommand(in: store) }
+    }
+
+    /// Volumes can come to a folder, but a folder cannot come to them.
+    private mutating func rule(with home: FolderHomes.Home?, in store: ObjectStore) -> Rule {
+        switch (rule, home) {
+        case (.anywhere, let home?):
+            owner = home.node
+            return .bound(home)
+        case (.withData(let node, _), let home?):
+            return node == home.node
+                ? .bound(home) : .waits(.needsMove, "is not on \(home.hostname) with \(home.subject)")
+        case (.withData(let node, _), nil) where store.nodes[node]?.spec.availability != "active":
+            return store.home(holding: names, on: node).map(Rule.bound) ?? rule
+        default: return rule
+        }
     }
 
     /// A one-off command goes where its service would, but takes part in no move, and gives no data up.
@@ -45,7 +65,7 @@ struct TaskVolumes {
         case .arriving: return .waits(.temporary, "is being moved")
         case .anywhere where names.contains { store.volumes[$0].map(store.isBinding) == true }:
             return .waits(.dataLost, "is out of reach: see `swarmctl volume status \(subject)`")
-        case .anywhere, .withData, .waits: return rule
+        case .anywhere, .withData, .bound, .waits: return rule
         }
     }
 
@@ -93,7 +113,7 @@ struct TaskVolumes {
         }
         for record in records where store.isBinding(record) {
             let verdict = LossVerdict(of: record, in: store)
-            if verdict.allows(.startEmpty), store.lossPolicy(of: service) == .startEmpty { continue }
+            if verdict.allows(.startEmpty), store.lossPolicy(of: service, for: record) == .startEmpty { continue }
             (subject, owner) = (record.name, record.node)
             if verdict.isTimed, verdict.policy == .startEmpty, let text = verdict.text {
                 return .waits(.temporary, "is on \(record.hostname), which is not available: \(text)")
@@ -152,6 +172,7 @@ struct TaskVolumes {
                 draft.store.volumes[name]
                 ?? TrackedVolume(name: name, stack: stack, copy: VolumeCopy(id: task.id), origin: .existing)
             if draft.store.volumes[name] == nil, service.spec.options.hasPrimaryProbe { record.isBehind = true }
+            if draft.store.volumes[name] == nil { draft.noteMember(in: &record, for: task, of: service, on: node.id) }
             record.append(service.spec.name, to: \.services)
             if record.stack == nil, let stack, name.hasPrefix(stack + "_") { record.stack = stack }
             if let move = draft.store.volumes.activeOperation(on: name), move.action == .move {

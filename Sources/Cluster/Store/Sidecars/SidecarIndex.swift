@@ -44,7 +44,7 @@ extension ObjectStore {
     /// The volumes that the service's tasks claim for their sidecars, so that those move and wait with them.
     package func sidecarMounts(of service: Service) -> [VolumeMount] {
         sidecars(of: service).flatMap { sidecar in
-            volumes.mounts(of: sidecar.id).compactMap { $0.held(by: service.spec, for: sidecar.id) }
+            volumes.mounts(of: sidecar.id).compactMap { $0.held(by: service, for: sidecar.id) }
         }
     }
 

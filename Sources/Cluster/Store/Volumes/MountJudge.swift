@@ -15,8 +15,11 @@ package struct MountJudge {
 
     /// Those of the service's own mounts of one plain local volume.
     package func verdicts(ofVolume name: String) -> [MountVerdict] {
-        store.volumes.users(of: name, in: service.id).filter { $0.mount.sidecar == nil }
-            .map { verdict(of: $0.mount, slot: $0.slot ?? 1) }
+        if let own = store.volumes[name]?.slot, own.serviceID == service.id {
+            return verdicts(slot: own.slot).filter { $0.path == own.path }
+        }
+        return store.volumes.users(of: name, in: service.id).filter { $0.mount.sidecar == nil }
+            .map { withFindings(verdict(of: $0.mount, slot: $0.slot ?? 1)) }
     }
 
     /// Without a slot, a name with `{{.Task.Slot}}` gets the verdict of its worst slot. `imageVolumes` are those of the
@@ -26,18 +29,35 @@ package struct MountJudge {
         let own: [VolumeMount] = store.volumes.mounts(of: service.id).filter { $0.sidecar == nil }
         let ownByPath: [String: VolumeMount] = Dictionary(own.map { ($0.path, $0) }) { first, _ in first }
         let declared: [MountVerdict] = mounts.compactMap { mount in
-            guard let named = ownByPath[mount.mountPoint] else { return verdict(ofUntracked: mount) }
+            guard let named = ownByPath[mount.mountPoint] else { return verdict(ofUntracked: mount, slot: slot) }
             let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? facts.backups.slots(of: service) : [1])
             let all: [MountVerdict] = slots.map { verdict(of: named, slot: $0) }
             var worst: MountVerdict? = MountVerdict.Backup.allCases.compactMap { state in
                 all.first { $0.backup == state }
             }.first
             if named.isPerSlot, slot == nil { worst?.source = mount.source ?? "" }
+            if all.contains(where: { $0.hasData == true }) { worst?.hasData = true }
             worst?.warnings = all.flatMap(\.warnings)
             return worst
         }
         let implied: Set<String> = Set((reportedImageVolumes + imageVolumes).map(ContainerPath.normalized))
-        return declared + implied.subtracting(mounts.map(\.mountPoint)).sorted().map(verdict(ofImageVolume:))
+        let unnamed = UnnamedMounts(of: service, facts)
+        let paths: [String] = unnamed.paths(amongImageVolumes: implied)
+        return (declared + paths.map { verdict(ofUnnamedAt: $0, kind: .image, slot: slot) }).map(withFindings)
+    }
+
+    private func withFindings(_ plain: MountVerdict) -> MountVerdict {
+        var verdict: MountVerdict = plain
+        let found: [MountFinding] = facts.findings(of: service.id, at: verdict.path).filter { finding in
+            verdict.kind == .volume
+                ? finding.source == verdict.source || finding.place != .volume : finding.place != .volume
+        }
+        let isUnnamed: Bool = verdict.kind == .image || verdict.kind == .anonymous
+        let own: [MountFinding] = found.filter { ($0.place == .unnamed) == isUnnamed }
+        guard verdict.holdsData else { return verdict }
+        verdict.database = verdict.database ?? own.lazy.compactMap(\.database).first
+        if own.contains(where: { $0.isWritten || $0.files != nil }) { verdict.hasData = true }
+        return verdict
     }
 
     /// Those of the newest task that has had a container.
@@ -50,17 +70,35 @@ package struct MountJudge {
         return newest?.status.imageVolumes ?? []
     }
 
-    private func verdict(ofImageVolume path: String) -> MountVerdict {
-        var verdict = MountVerdict(service: service.spec.name, path: path, kind: .image, source: "")
-        (verdict.fate, verdict.fateReason) = (.lostWithTask, "the service mounts nothing at this VOLUME")
-        // A job often runs only the client of a database's image.
-        if !service.spec.isJob {
-            warn(&verdict, "is lost with its task: each new task starts empty. To keep it, mount a named volume there")
+    private func verdict(ofUnnamedAt path: String, kind: MountVerdict.Kind, slot: Int?) -> MountVerdict {
+        var verdict = MountVerdict(service: service.spec.name, path: path, kind: kind, source: "")
+        let unnamed = UnnamedMounts(of: service, facts)
+        if let reason = unnamed.reasonToDrop(at: path) {
+            verdict.fate = .lostWithTask
+            verdict.fateReason = reason
+            return withoutBackup(verdict, warns: false)
         }
-        return withoutBackup(verdict)
+        let records: [TrackedVolume] = unnamed.records(at: path, slot: slot)
+        verdict.hasData = records.isEmpty ? nil : true
+        verdict.database = records.lazy.compactMap(\.database).first
+        guard !service.spec.isGlobal, let record = records.first else {
+            verdict.fate = service.spec.isGlobal ? .eachNode : .followsTask
+            verdict.fateReason = "each slot keeps its own once a task has written to it"
+            return withoutBackup(verdict, warns: false)
+        }
+        verdict.source = record.name
+        verdict = following(verdict, record)
+        // A verdict must not change with the name that a node has chosen.
+        verdict.source = ""
+        return verdict
     }
 
-    private func verdict(ofUntracked mount: Mount) -> MountVerdict {
+    private func verdict(ofUntracked mount: Mount, slot: Int?) -> MountVerdict {
+        if mount.isUnnamedVolume, mount.readOnly != true, mount.volumeOptions?.driverConfig?.options?.isEmpty != false,
+            ["", "local"].contains(mount.volumeOptions?.driverConfig?.name ?? "")
+        {
+            return verdict(ofUnnamedAt: mount.mountPoint, kind: .anonymous, slot: slot)
+        }
         let (source, driver): (String, Driver?) = (mount.source ?? "", mount.volumeOptions?.driverConfig)
         let isMemory: Bool = mount.type == "tmpfs" || driver?.options?["type"] == "tmpfs"
         let kind: MountVerdict.Kind =
@@ -69,6 +107,15 @@ package struct MountJudge {
         verdict.holdsData = mount.outlivesTask ? WritableStorage(mount) != nil : !isMemory && mount.readOnly != true
         if !mount.outlivesTask {
             (verdict.fate, verdict.fateReason) = (.lostWithTask, isMemory ? "it is memory" : "each task has its own")
+        } else if let home = store.home(of: service, slot: slot ?? 1), home.has(mount) {
+            verdict.fateReason = "it is a folder of \(home.hostname), where the task stays"
+            verdict.boundNode = home.hostname
+            verdict.hasData = true
+        } else if facts.findings(of: service.id, at: mount.mountPoint).contains(where: { $0.place == .server }),
+            kind == .bind
+        {
+            verdict.fate = .shared
+            verdict.fateReason = "a file server keeps it"
         } else if kind == .bind {
             verdict.fateReason = "it is a bind mount"
         } else if !mount.isLocalVolume {
@@ -87,21 +134,28 @@ package struct MountJudge {
         let record: TrackedVolume? = store.volumes[name]
         var verdict = MountVerdict(service: service.spec.name, path: mount.path, kind: .volume, source: name)
         verdict.holdsData = mount.isWritable
+        verdict.hasData = record?.hasData == true ? true : nil
+        verdict.database = record?.database
         let isTracked: Bool = record != nil || facts.hasWriter(name) && hasRoomForRecord
         if let record, record.isExternal {
             verdict.fate = record.isShared == true ? .shared : .eachNode
             verdict.fateReason =
                 record.isShared == true
                 ? "a plugin or a file server keeps it" : "it is a mount or a link on \(record.hostname)"
+        } else if mount.namedVolume == nil, !service.spec.isSidecar, store.hasMemberCopies(of: name) {
+            verdict.fateReason = "the members of a cluster have copies under names of their own"
+            warn(&verdict, "has none of the cluster's data. Mount a member's copy, such as \(name).1")
         } else if service.spec.isSidecar {
             return verdictForSidecar(verdict, mount, isTracked: isTracked)
         } else if !mount.hasOneSlot || store.volumes.isPerNode(name) {
-            verdict.fateReason = "several tasks use the name"
-            if !mount.isPerSlot, facts.mayBeSplit(name, of: service) {
+            let setting: String? = service.spec.settingForSpreading
+            verdict.fateReason = setting.map { "\($0) spreads its tasks" } ?? "its tasks are spread over the nodes"
+            let nodes: [String] = facts.nodes(sharing: name)
+            if nodes.count > 1, !mount.isPerSlot {
                 warn(
                     &verdict,
-                    "is not shared between nodes: tasks on different nodes see different files. Constrain its services "
-                        + "to one node, or use NFS or a plugin")
+                    "is split: the tasks on \(nodes.prefix(10).joined(separator: ", ")) each see their node's own files. "
+                        + "To share one copy, let all its services have one replica or stay together, or use NFS")
             }
         } else if let record, store.isSeparate(service, from: record) || store.isKeptApart(service, from: record) {
             verdict.fateReason = "the tracked volume of that name is on \(record.hostname)"
@@ -141,7 +195,7 @@ package struct MountJudge {
         }
         verdict.fateReason = "the sidecar's partner does not track it"
         guard mount.isWritable, let partner, !partner.spec.isGlobal,
-            mount.held(by: partner.spec, for: "") == nil || store.volumes.isPerNode(verdict.source)
+            mount.held(by: partner, for: "") == nil || store.volumes.isPerNode(verdict.source)
         else { return withoutBackup(verdict) }
         verdict.fateReason = "several tasks use the name"
         if facts.nodes(suiting: partner).count > 1 {
@@ -218,15 +272,15 @@ package struct MountJudge {
         return verdict
     }
 
-    private func withoutBackup(_ plain: MountVerdict) -> MountVerdict {
+    private func withoutBackup(_ plain: MountVerdict, warns: Bool = true) -> MountVerdict {
         var verdict: MountVerdict = plain
         verdict.backupReason = verdict.holdsData ? "the swarm does not track it" : "the task keeps no data there"
-        guard verdict.holdsData, service.spec.options.backupSchedule != nil else { return verdict }
+        guard warns, verdict.holdsData, service.spec.options.backupSchedule != nil else { return verdict }
         verdict.backup = .leftOut
         warn(
             &verdict,
-            "is not backed up by backup.schedule, because \(verdict.fateReason). Use a plain named volume with one "
-                + "writing slot, or back it up by other means")
+            "is not backed up by backup.schedule, because \(verdict.fateReason). Use a plain named volume that "
+                + "the swarm tracks, or back it up by other means")
         return verdict
     }
 

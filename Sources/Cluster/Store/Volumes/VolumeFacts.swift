@@ -9,8 +9,8 @@ package struct VolumeFacts {
     package let backups: BackupCoverage
     private let recovery: Memo<String, (policy: VolumeLossPolicy, maximumAge: Duration?)> = Memo()
     private let writtenNames: Memo<String, Bool> = Memo()
-    private let spreadNames: Memo<String, Bool> = Memo()
-    private let sharingServices: Memo<ObjectID, Bool> = Memo()
+    private let sharingNodes: Memo<String, [String]> = Memo()
+    private let findingsByPath: Memo<ObjectID, [String: [MountFinding]]> = Memo()
     private let suitableNodes: Memo<ObjectID, [ObjectID]> = Memo()
     private let tasksBySlot: Memo<ObjectID, [Int?: [SwarmTask]]> = Memo()
 
@@ -42,26 +42,35 @@ package struct VolumeFacts {
         }
     }
 
-    /// Services that run once on each node are meant to have each node's volume, and a sticky slot keeps its own.
-    func mayBeSplit(_ name: String, of service: Service) -> Bool {
-        let users: [VolumeIndex.User] = store.volumes.users(of: name)
-        let isShared: Bool =
-            users.first?.service != users.last?.service
-            || sharingServices.value(for: service.id) {
-                service.spec.writableStorage.contains { $0.access == .shared }
+    /// The names of the nodes whose tasks have a volume of this name, unless only global services use it.
+    func nodes(sharing name: String) -> [String] {
+        sharingNodes.value(for: name) {
+            let users: [VolumeIndex.User] = store.volumes.users(of: name)
+            let services: [Service] = Set(users.map(\.service)).compactMap { store.services[$0] }
+            guard users.contains(where: \.mount.isWritable), !services.allSatisfy(\.spec.isGlobal) else { return [] }
+            let live: [SwarmTask] = services.flatMap { tasks(of: $0.id, slot: nil) }.filter {
+                $0.desiredState <= .running && $0.status.state >= .assigned && !$0.status.state.isTerminal
             }
-        guard isShared else { return false }
-        return spreadNames.value(for: name) {
-            let services: [Service] = users.compactMap { store.services[$0.service] }
-            guard users.contains(where: \.mount.isWritable), !services.allSatisfy(\.spec.isGlobal) else { return false }
-            var found: Set<ObjectID> = []
-            for user in services {
-                for node in nodes(suiting: user) where store.nodes[node]?.spec.availability != "drain" {
-                    if found.insert(node).inserted, found.count > 1 { return true }
-                }
-            }
-            return false
+            return Set(live.compactMap(\.nodeID)).compactMap { store.nodes[$0]?.displayName }.sorted()
         }
+    }
+
+    /// What the nodes have found at a path of the service's tasks that mount the same there as its present version.
+    func findings(of service: ObjectID, at path: String) -> [MountFinding] {
+        findingsByPath.value(for: service) {
+            func sources(in template: TaskSpec?) -> [String: String] {
+                let mounts: [Mount] = template?.containerSpec?.mounts ?? []
+                return Dictionary(mounts.map { ($0.mountPoint, $0.source ?? "") }) { first, _ in first }
+            }
+            let present: [String: String] = sources(in: store.services[service]?.spec.taskTemplate)
+            var found: Set<MountFinding> = []
+            store.forEachTask(ofService: service) { task in
+                guard let findings = task.status.mounts else { return }
+                let own: [String: String] = sources(in: task.spec)
+                found.formUnion(findings.filter { own[$0.path] ?? "" == present[$0.path] ?? "" })
+            }
+            return Dictionary(grouping: found.sorted { $0.source < $1.source }, by: \.path)
+        }[path] ?? []
     }
 
     private func recovery(of name: String) -> (policy: VolumeLossPolicy, maximumAge: Duration?) {

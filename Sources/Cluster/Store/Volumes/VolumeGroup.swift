@@ -4,6 +4,7 @@ package import SwarmModel
 package struct VolumeGroup {
     package struct Member {
         package let service: Service
+        package let slot: Int
         /// The slot's tasks that are meant to run and have not ended, in the order of their IDs.
         package let tasks: [SwarmTask]
     }
@@ -15,6 +16,11 @@ package struct VolumeGroup {
     package var tasks: [SwarmTask] { members.flatMap(\.tasks) }
     /// The members that need room on the group's node.
     package var activeMembers: [Member] { members.filter { !$0.tasks.isEmpty } }
+
+    /// Makes the group of a task whose volumes have no records yet.
+    package init(of task: SwarmTask, in service: Service) {
+        members = [Member(service: service, slot: task.slot ?? 1, tasks: [task])]
+    }
 
     package init(of names: [String], in store: ObjectStore) {
         var (queue, seen): ([String], Set<String>) = (names, [])
@@ -32,10 +38,12 @@ package struct VolumeGroup {
                     if user.slot == nil || task.slot == user.slot { tasks.append(task) }
                 }
                 tasks.sort { $0.id < $1.id }
-                let slot: Int = user.slot ?? tasks.first?.slot ?? 1
-                guard seenSlots.insert([service.id, String(slot)]).inserted else { continue }
-                members.append(Member(service: service, tasks: tasks))
-                queue += store.trackedVolumes(of: service, slot: slot)
+                let bySlot: [Int: [SwarmTask]] = Dictionary(grouping: tasks) { $0.slot ?? 1 }
+                for slot in tasks.isEmpty ? [user.slot ?? 1] : bySlot.keys.sorted()
+                where seenSlots.insert([service.id, String(slot)]).inserted {
+                    members.append(Member(service: service, slot: slot, tasks: bySlot[slot] ?? []))
+                    queue += store.trackedVolumes(of: service, slot: slot)
+                }
             }
         }
         volumes.sort { $0.name < $1.name }

@@ -32,6 +32,8 @@ package struct VolumeIndex: Sendable {
     /// The volumes of the services with `volume.single-writer`.
     package private(set) var singleWriters: SingleWriterIndex = .init()
     package private(set) var survey: VolumeSurvey?
+    package private(set) var slots = SlotVolumeIndex()
+    package private(set) var folders = FolderIndex()
 
     package subscript(name: String) -> TrackedVolume? { records[name] }
     package var count: Int { records.count }
@@ -81,19 +83,24 @@ package struct VolumeIndex: Sendable {
     package func mounts(of service: ObjectID) -> [VolumeMount] { mountIndex.mounts(of: service) }
 
     /// Every service that names the volume, in the order of their IDs, whether or not it follows the record.
-    package func users(of name: String) -> [User] { mountIndex.users(of: name) }
+    package func users(of name: String) -> [User] {
+        guard let slot = records[name]?.slot, !slot.isReleased else { return mountIndex.users(of: name) }
+        let owner = User(service: slot.serviceID, mount: VolumeMount(name, of: slot), slot: slot.slot)
+        return (mountIndex.users(of: name) + [owner]).sorted { $0.service < $1.service }
+    }
 
     /// Those of one service.
     package func users(of name: String, in service: ObjectID) -> [User] { mountIndex.users(of: name, in: service) }
 
     /// The service's slot that uses the name; nil unless the name is per slot.
     func slot(using name: String, in service: ObjectID) -> Int? {
-        mountIndex.firstUser(of: name, in: service) { _ in true }?.slot
+        records[name]?.slot?.slot ?? mountIndex.firstUser(of: name, in: service) { _ in true }?.slot
     }
 
     /// Whether only one slot of the service uses the name.
     fileprivate func hasOneSlot(using name: String, in service: ObjectID) -> Bool {
-        mountIndex.firstUser(of: name, in: service, where: \.hasOneSlot) != nil
+        records[name]?.slot?.serviceID == service
+            || mountIndex.firstUser(of: name, in: service, where: \.hasOneSlot) != nil
     }
 
     /// Whether several slots of a service write to the name, each on its node's copy.
@@ -110,6 +117,7 @@ package struct VolumeIndex: Sendable {
     ///
     /// The same holds for a name that only the sidecars of several services write to: nothing keeps those together.
     package func isPerNode(_ name: String) -> Bool {
+        if records[name]?.slot?.slot == SlotMount.onEachNode { return true }
         let writers: MountIndex.Writers = mountIndex.writers(of: name)
         return writers.single.isEmpty ? writers.exist : !writers.haveOwnMount && writers.single.count > 1
     }
@@ -123,17 +131,23 @@ package struct VolumeIndex: Sendable {
             if let record = former {
                 for state in record.series ?? [] { namesBySeries.remove(record.name, under: state.series.service) }
                 records[record.name] = nil
+                slots.remove(record)
                 namesByNode.remove(record.name, under: record.node ?? "")
                 if record.primarySince != nil { primariesByStack.remove(old?.id ?? "", under: record.stack ?? "") }
                 names = [record.name]
             }
             if let record = try? new?.spec.payload(as: TrackedVolume.self) {
                 records[record.name] = record
+                slots.insert(record)
                 namesByNode.insert(record.name, under: record.node ?? "")
                 if record.primarySince != nil { primariesByStack.insert(new?.id ?? "", under: record.stack ?? "") }
                 for state in record.series ?? [] { namesBySeries.insert(record.name, under: state.series.service) }
                 names = former?.gainsOnlyUser(in: record) == true && isCrowded(record.name) ? [] : [record.name]
             }
+            if let owner = former?.slot?.serviceID { return [owner] + names.flatMap { users(of: $0).map(\.service) } }
+        case FolderHomes.kind:
+            folders.replace(
+                try? old?.spec.payload(as: FolderHomes.self), with: try? new?.spec.payload(as: FolderHomes.self))
         case VolumeOperation.kind:
             if let former = operationsByID.removeValue(forKey: old?.id ?? ""), former.isActive {
                 for name in former.names where operationIDs[name] == former.id { operationIDs[name] = nil }
@@ -192,6 +206,7 @@ extension Service {
         let (own, theirs): (TaskSpec, TaskSpec) = (spec.taskTemplate, other.spec.taskTemplate)
         return own.containerSpec?.mounts == theirs.containerSpec?.mounts && own.placement == theirs.placement
             && own.resources == theirs.resources && spec.mode == other.spec.mode && volumeRule == other.volumeRule
+            && volumeSharing == other.volumeSharing
             && spec.options.labels == other.spec.options.labels
             && spec.labels?[StackLabel.namespace] == other.spec.labels?[StackLabel.namespace]
     }
@@ -220,9 +235,10 @@ extension ObjectStore {
         let mounts: [VolumeMount] =
             service.hasMounts(like: template)
             ? volumes.sortedMounts[service.id] ?? [] : volumeMounts(of: service, in: template)
+        let own: [TrackedVolume] = slotVolumes(of: service, slot: slot, in: template)
         let names: [String] = mounts.filter(\.hasOneSlot).compactMap { mount in
             let name: String = mount.name(inSlot: slot)
-            guard !volumes.isPerNode(name) else { return nil }
+            guard !volumes.isPerNode(name), !own.contains(where: { $0.slot?.namedVolume == name }) else { return nil }
             guard let record = volumes[name] else {
                 return mount.isWritable && volumes.count < TrackedVolume.maximumCount ? name : nil
             }
@@ -230,7 +246,7 @@ extension ObjectStore {
         }
         var seen: Set<String> = []
         // It takes one pass to sort what is in order.
-        return names.filter { seen.insert($0).inserted }.sorted()
+        return (names + own.map(\.name)).filter { seen.insert($0).inserted }.sorted()
     }
 
     /// Those of a version of the service, and of its sidecars.
@@ -266,11 +282,20 @@ extension ObjectStore {
         return waits ? .wait : options.volumeOnLoss ?? cluster?.lossPolicy ?? .wait
     }
 
+    /// Unless the service says otherwise, only a database waits for an unnamed volume, and no spread replica for its copy.
+    package func lossPolicy(of service: Service, for volume: TrackedVolume?) -> VolumeLossPolicy {
+        let options: ServiceOptions = service.spec.options
+        guard let slot = volume?.slot, options.volumeOnLoss == nil, !options.placementSticky,
+            slot.namedVolume != nil || volume?.database?.isCache != false
+        else { return lossPolicy(of: service) }
+        return .startEmpty
+    }
+
     /// `wait` if any service that writes to the volume says so.
     package func lossPolicy(ofVolume name: String) -> VolumeLossPolicy {
         var found: VolumeLossPolicy?
         for service in writingFollowers(ofVolume: name) {
-            guard lossPolicy(of: service) != .wait else { return .wait }
+            guard lossPolicy(of: service, for: volumes[name]) != .wait else { return .wait }
             found = .startEmpty
         }
         return found ?? cluster?.lossPolicy ?? .wait
@@ -286,7 +311,19 @@ extension ObjectStore {
             }
             shortest = min(shortest ?? age, age)
         }
-        return shortest
+        return shortest != nil && hasUnfencedBystander(on: name) ? nil : shortest
+    }
+
+    /// Such a task would go on writing to the copy that a restore gives up.
+    private func hasUnfencedBystander(on name: String) -> Bool {
+        guard let node = volumes[name]?.node.flatMap({ nodes[$0] }) else { return false }
+        return volumes.users(of: name).contains { user in
+            guard user.mount.isWritable, !user.mount.hasOneSlot, let spec = services[user.service]?.spec else {
+                return false
+            }
+            return !spec.isOneOff && !spec.isSidecar && spec.options.fenceAfter == nil && spec.keepsStartingTasks
+                && node.satisfies(spec.taskTemplate.placement)
+        }
     }
 
     /// Lazy, because the first one usually decides.

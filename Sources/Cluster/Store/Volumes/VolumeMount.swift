@@ -8,11 +8,11 @@ package struct VolumeMount: Sendable, Equatable {
     private static let slotMark: String = "#"
 
     /// The name, cut where the slot's number goes.
-    let parts: [String]
+    private(set) var parts: [String]
     /// In the container.
     package let path: String
     package let isWritable: Bool
-    /// Whether only one slot of the service uses each name.
+    /// Whether the tasks that use a name run on the node with its data: there is one slot for it, or they stay together.
     package private(set) var hasOneSlot: Bool
     package let labels: [String: String]
     /// As far as the spec shows.
@@ -20,6 +20,8 @@ package struct VolumeMount: Sendable, Equatable {
     let isOneOff: Bool
     /// The sidecar that has the mount, if the service only holds the volume's claim for it.
     package private(set) var sidecar: ObjectID?
+    /// The name in the spec, if each member of a cluster has a copy of that volume under a name of its own.
+    package private(set) var namedVolume: String?
 
     package var isPerSlot: Bool { parts.count > 1 }
 
@@ -40,9 +42,33 @@ package struct VolumeMount: Sendable, Equatable {
     /// A mount with driver options is left out, because its data lies elsewhere. So is a name that depends on the node,
     /// unless `node` is given.
     package static func all(of service: Service, in template: TaskSpec? = nil, on node: Node? = nil) -> [VolumeMount] {
-        mounts(of: service, in: template ?? service.spec.taskTemplate, on: node) { mount in
+        let all: [VolumeMount] = mounts(of: service, in: template ?? service.spec.taskTemplate, on: node) { mount in
             mount.isLocalVolume && (mount.volumeOptions?.driverConfig?.options?.isEmpty != false || node != nil)
         }
+        return service.volumeSharing == .never ? all.map(\.forMember) : all
+    }
+
+    /// Whether the members of a cluster would each need a copy of their own.
+    var holdsMemberData: Bool { isWritable && !isPerSlot && VolumeSharing.isForOneMember(path) }
+
+    private var forMember: VolumeMount {
+        guard holdsMemberData else { return self }
+        var mount: VolumeMount = self
+        mount.parts = [SlotMount.prefix(ofCopiesOf: parts[0]), ""]
+        mount.hasOneSlot = true
+        mount.namedVolume = parts[0]
+        return mount
+    }
+
+    /// The mount of a volume that is one slot's own.
+    init(_ name: String, of slot: SlotMount) {
+        parts = [name]
+        path = slot.path
+        isWritable = true
+        hasOneSlot = slot.slot != SlotMount.onEachNode
+        labels = [:]
+        isLocal = true
+        isOneOff = false
     }
 
     /// The service's writable mounts of named volumes, wherever their data lies.
@@ -58,7 +84,7 @@ package struct VolumeMount: Sendable, Equatable {
     }
 
     /// A sidecar's mount as its partner holds it; nil if several of the partner's slots would use one name.
-    func held(by partner: ServiceSpec, for id: ObjectID) -> VolumeMount? {
+    func held(by partner: Service, for id: ObjectID) -> VolumeMount? {
         guard Self.hasOneSlot(partner, isPerSlot: isPerSlot) else { return nil }
         var mount: VolumeMount = self
         mount.hasOneSlot = true
@@ -83,15 +109,17 @@ package struct VolumeMount: Sendable, Equatable {
         self.parts = parts
         path = mount.mountPoint
         isWritable = mount.readOnly != true
-        hasOneSlot = Self.hasOneSlot(service.spec, isPerSlot: parts.count > 1)
+        hasOneSlot = Self.hasOneSlot(service, isPerSlot: parts.count > 1)
         labels = mount.volumeOptions?.labels ?? [:]
         isLocal = mount.isLocalVolume
         isOneOff = service.spec.isOneOff
     }
 
     /// A one-off command goes to the data, and a sidecar to its partner. Neither must make data move.
-    private static func hasOneSlot(_ spec: ServiceSpec, isPerSlot: Bool) -> Bool {
-        !spec.isOneOff && !spec.isSidecar && (isPerSlot ? !spec.isGlobal : spec.settingForSeveralTasks == nil)
+    private static func hasOneSlot(_ service: Service, isPerSlot: Bool) -> Bool {
+        let spec: ServiceSpec = service.spec
+        guard !spec.isOneOff, !spec.isSidecar, !spec.isGlobal else { return false }
+        return isPerSlot || service.volumeSharing == .together || spec.settingForSeveralTasks == nil
     }
 
     private static func parts(of source: String, _ service: Service, _ labels: TemplateValue, _ node: Node?)

@@ -144,5 +144,5 @@ extension VolumeOperation {
 }
 
 extension SwarmTask {
-    fileprivate func claims(_ name: String) -> Bool { volumeClaims?.contains { $0.name == name } == true }
+    package func claims(_ name: String) -> Bool { volumeClaims?.contains { $0.name == name } == true }
 }

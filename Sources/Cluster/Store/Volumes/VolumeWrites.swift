@@ -24,6 +24,11 @@ extension StoreDraft {
         put(operation)
     }
 
+    package mutating func put(_ folders: FolderHomes) {
+        guard store.volumes.folders[folders.service] != folders else { return }
+        put(folders, id: FolderHomes.resourceID(of: folders.service), name: folders.service)
+    }
+
     /// An empty survey is removed.
     package mutating func put(_ survey: VolumeSurvey) {
         guard !survey.awaitedNodes.isEmpty else { return remove(.resource, VolumeSurvey.kind) }

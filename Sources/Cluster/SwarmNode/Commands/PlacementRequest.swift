@@ -3,7 +3,7 @@ import Store
 package import SwarmCore
 package import SwarmModel
 
-/// A request to rebalance a service, or to give a sticky slot another node.
+/// A request to rebalance a service, or to give a sticky or bound slot another node.
 package struct PlacementRequest: ResourcePayload {
     package static let kind = "placement-request"
 
@@ -26,7 +26,12 @@ struct PlacementChange {
         guard var service = store.services[id], principal.covers(stack: service.spec.labels?[StackLabel.namespace])
         else { throw SwarmError(.notFound, "service \(id) not found") }
         var volumes: [StoreAction] = []
-        if let slot = asked.slot {
+        if let slot = asked.slot, let record = try freeingFolders(of: service, slot: slot, for: asked.node) {
+            var draft = StoreDraft(store, maximumActions: .max)
+            draft.put(record)
+            // The leader plans a service again when it changes.
+            return draft.actions + [.update(.service(service))]
+        } else if let slot = asked.slot {
             try reassign(slot, of: &service, to: asked.node)
             volumes = reassignVolumes(of: service, slot: slot, to: asked.node)
         } else if let obstacle = RebalanceObstacle(of: service) {
@@ -35,6 +40,23 @@ struct PlacementChange {
             service.editPlacement { ($0.isRebalanceRequested, $0.moveFailures) = (true, nil) }
         }
         return [.update(.service(service))] + volumes
+    }
+
+    /// The service's record without the slot's home, or with it on another node. It is nil if no folder binds the slot.
+    private func freeingFolders(of service: Service, slot: Int, for id: ObjectID?) throws(SwarmError) -> FolderHomes? {
+        guard let home = store.home(of: service, slot: slot) else { return nil }
+        var record: FolderHomes = store.volumes.folders[service.spec.name] ?? FolderHomes(of: service.spec)
+        record.homes.removeAll { $0.slot == home.slot }
+        if let id {
+            guard let node = store.nodes[id] else { throw SwarmError(.notFound, "node \(id) not found") }
+            var moved = FolderHomes.Home(slot: home.slot, on: node)
+            moved.mounts = home.mounts
+            record.homes.append(moved)
+        }
+        let freed: [ObjectID] = store.tasks(ofService: service.id).filter { $0.nodeID != nil && $0.nodeID != id }
+            .filter { home.slot == nil || $0.slot == slot }.sorted { $0.createdAt < $1.createdAt }.map(\.id)
+        record.freedTasks = ((record.freedTasks ?? []) + freed).suffix(TrackedVolume.maximumListLength)
+        return record
     }
 
     /// The slot goes on with what its next node has under these names.
@@ -56,7 +78,8 @@ struct PlacementChange {
             SwarmError(code, "cannot reassign slot \(name).\(slot): \(reason)")
         }
         guard service.spec.options.placementSticky else {
-            throw refusal(.conflict, "the service has no \(ServiceOptionTable.prefix)placement.sticky")
+            throw refusal(
+                .conflict, "no folder binds it, and the service has no \(ServiceOptionTable.prefix)placement.sticky")
         }
         let isPossible = node != nil && slot >= 1 && slot <= PlacementValidation.maximumStickySlots
         guard isPossible || service.placementState?.slotNodes?[String(slot)] != nil else {

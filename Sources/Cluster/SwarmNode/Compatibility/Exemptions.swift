@@ -47,6 +47,7 @@ package struct Exemptions {
                     }
                 }
             }
+            if VolumeSharing.canKeepTogether(stored, in: store) { service.volumeSharing = .together }
             if service != stored { draft.put(.service(service)) }
         }
     }
@@ -82,7 +83,28 @@ package struct Exemptions {
                 "waits for a lost node that has its volume, instead of starting elsewhere without its data",
                 remedy: "if it needs no data, give it volume.on-loss=start-empty")
         }
+        if let folder = bindingFolder(of: service) {
+            add(
+                "stays on its node once it has written to \(folder), also if that node is drained or lost",
+                remedy: "if every node has the same files there, give it volume.on-loss=start-empty")
+        }
         return changes
+    }
+
+    /// A host folder that may keep a single replica from other nodes that it can use today.
+    private func bindingFolder(of service: Service) -> String? {
+        let spec: ServiceSpec = service.spec
+        var mounts: [Mount] = spec.taskTemplate.containerSpec?.mounts?.filter { $0.hostFolder != nil } ?? []
+        guard !mounts.isEmpty, spec.mode.replicated != nil, !spec.isSidecar, !spec.options.placementSticky,
+            spec.options.volumeOnLoss ?? store.cluster?.volumeOnLoss != .startEmpty,
+            store.nodes.count(where: { $0.satisfies(spec.taskTemplate.placement) }) > 1
+        else { return nil }
+        if spec.settingForSeveralTasks != nil { mounts.removeAll { $0.source?.hasTemplate(".Task.Slot") != true } }
+        store.forEachTask(ofService: service.id) { task in
+            let served: [String] = (task.status.mounts ?? []).filter { $0.place == .server }.map(\.path)
+            mounts.removeAll { served.contains($0.mountPoint) }
+        }
+        return mounts.first?.hostFolder
     }
 
     private func failsOverByDefault(_ service: Service) -> Bool {

@@ -10,12 +10,23 @@ struct MigrationSchedule: Sendable {
     mutating func note(_ commit: Commit, leadingTo store: ObjectStore) {
         guard !isDue else { return }
         let hasRisen: Bool = store.featureUse?.reached != nil
+        let isUnused: Bool = store.featureLevelInUse < .newest
         isDue = commit.changes.contains { change in
-            switch (change.after ?? change.before)?.kind {
+            if isUnused, change.after.map({ Self.usesNewestLevel($0, store) }) == true { return true }
+            return switch (change.after ?? change.before)?.kind {
             case .node: true
             case .cluster, .service, .resource: !hasRisen
             case .task, .network, .secret, .config, nil: false
             }
+        }
+    }
+
+    private static func usesNewestLevel(_ object: StoreObject, _ store: ObjectStore) -> Bool {
+        switch object {
+        case .service(let service): service.volumeSharing != nil
+        case .resource(let resource):
+            resource.spec.kind == FolderHomes.kind || (try? resource.spec.payload(as: TrackedVolume.self))?.slot != nil
+        default: false
         }
     }
 

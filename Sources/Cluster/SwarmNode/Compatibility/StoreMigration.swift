@@ -20,15 +20,22 @@ struct StoreMigration {
         }
         var use: FeatureUse = store.featureUse ?? FeatureUse(level: .floor)
         use.level = store.featureLevelInUse
-        if store.nodes.count(where: { !$0.description.isOfNewestLevel }) > 0 {
+        if !store.hasUpgradedNodes {
             // The next rise looks at the swarm again, and the confirmation was for the list of that time.
             (use.reached, use.confirmed) = (nil, nil)
         } else if use.reached == nil, use.confirmed != nil || Exemptions(store).changes().isEmpty {
             Exemptions(draft.store).end(in: &draft)
             (use.reached, use.confirmed) = (.newest, nil)
         }
+        if store.hasUpgradedNodes, use.level < .newest, Self.needsNewestLevel(draft.store) { use.level = .newest }
         // The record's encoding cannot fail.
         return draft.actions + [try? store.recording(use)].compactMap(\.self)
+    }
+
+    /// Whether a node of release 0.5 would start a task without its data.
+    private static func needsNewestLevel(_ store: ObjectStore) -> Bool {
+        store.volumes.folders.count > 0 || store.volumes.all.contains { $0.slot != nil }
+            || store.services.count { $0.volumeSharing != nil } > 0
     }
 
     /// The write by which an admin accepts the pending changes. The leader then makes them.

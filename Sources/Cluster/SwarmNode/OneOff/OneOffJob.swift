@@ -98,7 +98,13 @@ package struct OneOffJob {
                 "cannot run the command: volume \(lost.name) is out of reach. See `swarmctl volume status \(lost.name)`"
             )
         }
-        if let node = records.compactMap(\.node).first ?? model.nodeID, store.nodes.contains(node) {
+        for (index, mount) in mounts.enumerated() {
+            guard let own = records.first(where: { $0.claim.namedVolume != nil && $0.claim.path == mount.mountPoint })
+            else { continue }
+            spec.taskTemplate.containerSpec?.mounts?[index].source = own.name
+        }
+        let home: ObjectID? = store.home(of: service, slot: model.slot ?? 1)?.node
+        if let node = home ?? records.compactMap(\.node).first ?? model.nodeID, store.nodes.contains(node) {
             spec.taskTemplate.placement = Placement(constraints: ["node.id==\(node)"])
         } else if mounts.contains(where: { $0.isLocalVolume || WritableStorage($0)?.isLocal == true }),
             store.nodes.count(where: { $0.satisfies(service.spec.taskTemplate.placement) }) > 1

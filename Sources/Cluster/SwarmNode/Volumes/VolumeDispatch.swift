@@ -13,6 +13,11 @@ package struct VolumeDispatch {
         var orders = VolumeOrders()
         orders.unconfirmed = store.volumes.owned(by: node).filter(Self.awaitsConfirmation).map(\.claim)
         for (name, held) in report.held.sorted(by: { $0.key < $1.key }) {
+            if let record = store.volumes[name], record.slot?.isReleased == true, record.node == node {
+                orders.isSettled = false
+                orders.outdated.append(.init(name: name, copy: held.copy, wasMoved: record.database?.isCache == true))
+                continue
+            }
             guard let record = store.volumes[name], record.copy.lineage == held.copy.lineage, record.node != node,
                 record.separateServices.isEmpty, !store.volumes.hasSeveralWriters(name)
             else { continue }
@@ -87,7 +92,7 @@ package struct VolumeDispatch {
     /// The ready nodes that owe the swarm a report.
     package var awaitedNodes: Set<ObjectID> {
         let working: [ObjectID] = active.filter { $0.result == nil }.map(\.node)
-        let owners: [ObjectID] = store.volumes.all.filter(Self.awaitsConfirmation).compactMap(\.node)
+        let owners: [ObjectID] = store.volumes.all.filter(Self.awaitsNode).compactMap(\.node)
         return Set(working + owners + (store.volumes.survey?.awaitedNodes ?? []))
             .filter { store.nodes[$0]?.status.state == "ready" }
     }
@@ -106,7 +111,7 @@ package struct VolumeDispatch {
             {
                 nodes.formUnion([operation.node] + operation.volumes.compactMap(\.source))
             } else if resource.spec.kind == TrackedVolume.kind,
-                let record = try? resource.spec.payload(as: TrackedVolume.self), Self.awaitsConfirmation(record),
+                let record = try? resource.spec.payload(as: TrackedVolume.self), Self.awaitsNode(record),
                 let node = record.node
             {
                 nodes.insert(node)
@@ -126,7 +131,13 @@ package struct VolumeDispatch {
         store.services.forEach { mounts.replace(mountsOf: $0.id, with: VolumeMount.all(of: $0, on: node)) }
         return names.filter { name in
             store.volumes.activeOperation(on: name) != nil || !mounts.users(of: name).isEmpty
+                || store.volumes[name]?.slot.map { $0.namedVolume == nil || store.services.contains($0.serviceID) }
+                    == true
         }
+    }
+
+    private static func awaitsNode(_ record: TrackedVolume) -> Bool {
+        awaitsConfirmation(record) || record.slot?.isReleased == true
     }
 
     /// A copy without data is prepared by its first task.

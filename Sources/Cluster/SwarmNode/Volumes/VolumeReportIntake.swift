@@ -57,7 +57,7 @@ package struct VolumeReportIntake {
         guard var record = store.volumes[name] else {
             // The volume is from before a restore, or from a swarm that the node has left.
             guard (try? TrackedVolume.checkName(name)) != nil, store.volumes.count < TrackedVolume.maximumCount,
-                store.volumes.activeOperation(on: name) == nil
+                store.volumes.activeOperation(on: name) == nil, !store.isBeingRenamed(name, on: nodeID)
             else { return nil }
             var found = TrackedVolume(name: name, stack: held.stack, copy: held.copy, origin: nil)
             found.replaceCopy(with: held.copy, origin: nil, on: node, hasData: true)
@@ -125,6 +125,9 @@ package struct VolumeReportIntake {
 
     private func noteAbsence(of stored: TrackedVolume, in draft: inout StoreDraft) {
         var record: TrackedVolume = stored
+        if record.slot?.isReleased == true, !report.staged.contains(record.copy.id) {
+            return draft.removeVolume(record.name)
+        }
         if report.removed[record.name] == record.copy.id {
             // A task that is on its way makes the volume again.
             if VolumeWriters(draft.store).claiming(record.name, on: nodeID).isEmpty { draft.removeVolume(record.name) }

@@ -237,7 +237,7 @@ struct VolumeRequests {
     private static let unknown = SwarmError(.notFound, "the swarm has no record of it. See `swarmctl volume status`")
     private static let perNode = SwarmError(
         .conflict,
-        "several slots of a service write to it, each on its own node's copy. Put {{.Task.Slot}} into its name")
+        "its service is spread over the nodes, each of which has its own copy. Put {{.Task.Slot}} into its name")
 
     private func record(_ name: String) throws(SwarmError) -> TrackedVolume {
         guard let volume = store.volumes[name], principal.covers(stack: volume.stack) else { throw Self.unknown }

@@ -11,6 +11,7 @@ struct VolumeSpecCheck {
 
     /// Adds warnings, and an operator's confirmation of the retention that it has shortened itself.
     func apply(to outcome: inout RequestHandler.Outcome) throws(SwarmError) {
+        outcome.actions = outcome.actions.map(decidingSharing)
         for action in outcome.actions {
             switch action {
             case .create(.service(let service)), .update(.service(let service)):
@@ -43,6 +44,19 @@ struct VolumeSpecCheck {
                 outcome.actions += records.actions
             default: break
             }
+        }
+    }
+
+    private func decidingSharing(_ action: StoreAction) -> StoreAction {
+        func decided(_ asked: Service) -> StoreObject {
+            var service: Service = asked
+            service.volumeSharing = VolumeSharing.decided(for: asked, replacing: store.services[asked.id], in: store)
+            return .service(service)
+        }
+        return switch action {
+        case .create(.service(let service)): .create(decided(service))
+        case .update(.service(let service)): .update(decided(service))
+        default: action
         }
     }
 
@@ -82,14 +96,15 @@ struct VolumeSpecCheck {
         func lacksVolume(_ spec: ServiceSpec) -> Bool {
             spec.options.labels?.keys.contains { $0.hasPrefix(prefix) } == true && !spec.hasTrackableVolume
         }
-        guard lacksVolume(service.spec), !store.sidecarMounts(of: service).contains(where: \.isWritable),
+        guard lacksVolume(service.spec), service.volumeSharing != .never,
+            !store.sidecarMounts(of: service).contains(where: \.isWritable),
             old.map(lacksVolume) != true
                 || store.volumes.mounts(of: service.id).contains(where: { $0.isWritable && $0.sidecar != nil })
         else { return }
         throw SwarmError(
             .invalidArgument,
-            "\(prefix)* cannot be used: the service has no named local volume with one writing slot. Give it one "
-                + "replica, or put {{.Task.Slot}} into the volume's name")
+            "\(prefix)* cannot be used: the service has no named local volume that the swarm tracks. Mount one, and "
+                + "if the replicas are spread, put {{.Task.Slot}} into its name")
     }
 
     private func failoverWarnings(_ spec: ServiceSpec) -> [String] {

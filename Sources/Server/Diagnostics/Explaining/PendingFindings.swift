@@ -37,6 +37,9 @@ struct PendingFindings {
         if case .slotNode(let node) = requirements.last {
             return StickyFindings(context: context).waiting(tasks, for: node, requirements)
         }
+        if tasks.allSatisfy({ $0.status.reason == .folderNode }) {
+            return FolderFindings(context: context).waiting(tasks)
+        }
         if tasks.allSatisfy(\.waitsForVolumeNode) {
             let message = context.sentence(
                 tasks, "waits for the node with its volumes", "wait for the nodes with their volumes")

@@ -79,6 +79,8 @@ struct PlacementFindings {
                 "the task is on \(node) because a global service has one on each eligible node"
             } else if all.contains(.slotNode(own.node.id)) {
                 "the task is on \(node) because its slot is sticky"
+            } else if let home = context.store.boundHome(of: task) {
+                "the task is on \(node) because its service has written to \(home.subject) there"
             } else if let claim = task.volumeClaims?.first {
                 "the task is on \(node) because volume \(claim.name) is \(task.volumeWait == nil ? "" : "moving ")there"
             } else if let move = task.move, move.target == own.node.id {

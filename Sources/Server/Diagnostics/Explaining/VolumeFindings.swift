@@ -9,7 +9,8 @@ struct VolumeFindings {
     let context: ExplainContext
 
     func findings(of service: Service, slots: [Int], template: TaskSpec? = nil) -> [ExplainFinding] {
-        guard !context.store.volumes.mounts(of: service.id).isEmpty || template != nil else { return [] }
+        let index: VolumeIndex = context.store.volumes
+        guard !index.mounts(of: service.id).isEmpty || index.slots.has(service.id) || template != nil else { return [] }
         let names: [String] = slots.flatMap { context.store.trackedVolumes(of: service, slot: $0, in: template) }
         let volumes: [VolumeText] = context.volumes(named: names)
         let overview: ExplainFinding? = finding(
@@ -47,8 +48,8 @@ struct VolumeFindings {
         ) { "\($0.place), \($0.lastBackup)" }
         if node.spec.availability == "drain", !node.isDown {
             overview?.remedies = [
-                "A drain leaves the volumes of sticky slots, and those without a task. Before you remove the node, "
-                    + "move them with `swarmctl volume move --node NODE VOLUME`."
+                "A drain leaves the volumes of sticky slots, and those that no service names. Before you remove the "
+                    + "node, move them with `swarmctl volume move --node NODE VOLUME`."
             ]
         }
         let lost: [VolumeText] = held.filter { $0.health.isAwaited }

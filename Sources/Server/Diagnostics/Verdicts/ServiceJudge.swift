@@ -11,6 +11,7 @@ package struct ServiceJudge: Sendable {
         .hostPortInUse: "its host port is in use", .maxReplicas: "the nodes have their most replicas",
         .volumeLost: "a volume is lost", .volumeWait: "a volume is not available",
         .volumeNode: "the node with its volumes is not available", .awaitsStorage: "its storage has another writer",
+        .folderNode: "the node with its folder cannot run it",
         .notReady: "a task is not ready", .quarantined: "a task is quarantined",
         .unhealthy: "a task has failed its health check", .exited: "a task has exited",
         .nodeOutOfMemory: "a task's node ran out of memory", .nodeDiskFull: "a node has no disk space for its task",

@@ -39,12 +39,12 @@ enum PlacementVerbs {
     }
 
     static let reassign = Command(
-        "reassign", "Let a sticky slot start on another node, without the volumes of its old one",
-        usage: "[OPTIONS] SERVICE SLOT", arguments: .exactly(2),
+        "reassign", "Let a bound or sticky slot start on another node, without the data of its old one",
+        usage: "[OPTIONS] SERVICE [SLOT]", arguments: .between(1...2),
         flags: [Flag("node", .string, "Node for the slot (default: the scheduler chooses)")]
     ) { invocation in
         let client = invocation.client
-        guard let slot = UInt32(invocation.arguments[1]) else {
+        guard let slot = invocation.arguments.count == 1 ? 1 : UInt32(invocation.arguments[1]) else {
             throw CommandFailure("invalid slot \(invocation.arguments[1].debugDescription): for task db.1, use db 1")
         }
         let service = try await client.service(invocation.arguments[0])

@@ -146,10 +146,12 @@ struct VolumeStatusJoin {
         case .verify, nil: break
         }
         if record?.isExternal == true { return .external }
+        if record?.slot?.isReleased == true { return .unused }
         if store.volumes.isPerNode(name) { return .perNode }
         guard let record else { return .untracked }
         if store.isLost(record) { return record.node.map(store.isNodeDown) == true ? .lost : .missing }
-        return store.volumes.users(of: name).isEmpty ? .unused : record.hasData ? .ok : .new
+        let isUsed: Bool = store.volumes.users(of: name).contains { store.services.contains($0.service) }
+        return !isUsed ? .unused : record.hasData ? .ok : .new
     }
 
     /// Nil if the operation is another stack's.
