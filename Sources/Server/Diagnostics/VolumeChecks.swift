@@ -32,7 +32,7 @@ package struct VolumeChecks {
         let volumes: [VolumeText] = store.volumes.all.map { VolumeText($0, facts, at: now) }
         let groups: [[Finding]] = [
             volumes.compactMap(loss), volumes.compactMap(move), volumes.compactMap(backup),
-            volumes.compactMap(backupWarning), volumes.compactMap(verification),
+            volumes.compactMap(backupWarning), volumes.compactMap(verification), dataOnDrainedNodes(in: store),
             volumes.flatMap { ShorterRetention.all(of: $0.volume, in: store) }.map {
                 .note(.disk, $0.text, remedy: "`swarmctl volume backups \($0.volume)` shows what would go")
             },
@@ -58,6 +58,16 @@ package struct VolumeChecks {
             }
         }
         return [risks, unsaved]
+    }
+
+    /// A drained node's machine is often deleted next.
+    private func dataOnDrainedNodes(in store: ObjectStore) -> [Finding] {
+        store.nodes.sorted.filter { $0.spec.availability == "drain" && $0.status.state == "ready" }.flatMap { node in
+            store.dataLeftBehind(on: node.id).map {
+                .note(
+                    .disk, "the drained node \(node.displayName) has the only copy of \($0.subject)", remedy: $0.remedy)
+            }
+        }
     }
 
     private func verification(_ text: VolumeText) -> Finding? {

@@ -100,6 +100,20 @@ import Testing
         #expect(drain.failure == "volume data could not move to node host-b: disk full")
     }
 
+    @Test mutating func `a drain waits for a volume without a task, until it moves or is seen to stay`() {
+        var drain = DrainedVolumes()
+        var seen: [[String]] = []
+        for operation in [nil, move, move, nil, nil] {
+            volume.operation = operation
+            drain.observe([volume], on: "a", open: [])
+            seen.append(drain.awaited)
+        }
+        #expect(seen == [["data"], ["data"], ["data"], ["data"], []])
+        volume.failedMove = .init(count: 1, time: .zero, node: "host-b", error: "disk full")
+        for _ in 1...2 { drain.observe([volume], on: "a", open: []) }
+        #expect(drain.awaited == ["data"] && drain.failure?.contains("disk full") == true)
+    }
+
     @Test mutating func `a drain does not wait for a task whose data stays`() {
         var drain = DrainedVolumes()
         for _ in 1...2 { drain.observe([volume], on: "a", open: [pending]) }

@@ -10,7 +10,8 @@ struct DrainFindings {
 
     var findings: [ExplainFinding] {
         let own = context.store.tasks(onNode: node.id).filter { !$0.isAttachment && context.audience.seesTask($0) }
-        let remaining = own.filter { !$0.hasEnded }.sortedByName
+        let live = own.filter { !$0.hasEnded }.sortedByName
+        let remaining = live.filter { !isBound($0) }
         let successors = replacements(for: own)
         let late = successors.filter { !$0.task.isUp }
         var findings = remaining.isEmpty ? [] : [holding(remaining)]
@@ -19,6 +20,8 @@ struct DrainFindings {
             findings += StopFindings(service: service, context: context).findings { $0.nodeID == node.id }
         }
         if !late.isEmpty { findings.append(notRunning(late)) }
+        if remaining.count < live.count { findings.append(staying(live.filter(isBound))) }
+        if remaining.isEmpty, let finding = dataLeftBehind { findings.append(finding) }
         if findings.isEmpty {
             let scope = context.audience.isLimited ? " for your stacks" : ""
             findings = [context.finding(.info, .drain, "drain-complete", "the drain is complete\(scope)")]
@@ -31,6 +34,38 @@ struct DrainFindings {
             findings.append(finding)
         }
         return findings
+    }
+
+    /// A sidecar stays with its partner.
+    private func isBound(_ task: SwarmTask) -> Bool {
+        let main: SwarmTask = task.partnerID.flatMap { context.store.tasks[$0] } ?? task
+        return main.isWanted && !node.isDown && context.store.boundHome(of: main) != nil
+    }
+
+    /// `node update --wait` reads this finding.
+    private func staying(_ tasks: [SwarmTask]) -> ExplainFinding {
+        let message = context.sentence(tasks, "stays", "stay") + " here, with data in a folder of this node"
+        var finding = context.finding(.problem, .drain, "drain-leaves-bound-tasks", message, tasks: tasks)
+        finding.remedies = tasks.filter { $0.partnerID == nil }.map { task in
+            "Copy the bind-mounted folders of \(context.name(task)) to another node, and run `swarmctl service "
+                + "reassign --node NODE \(Wording.quoted(context.serviceName(of: task))) \(task.slot ?? 1)`."
+        }
+        return finding
+    }
+
+    private var dataLeftBehind: ExplainFinding? {
+        let data = context.store.dataLeftBehind(on: node.id).filter { context.audience.seesStack($0.stack) }
+        guard !data.isEmpty else { return nil }
+        let isMoving = context.store.volumes.activeOperations.contains { operation in
+            operation.action == .move && operation.volumes.contains { $0.source == node.id }
+        }
+        var finding =
+            isMoving
+            ? context.finding(.waiting, .drain, "drain-awaits-data", "the drain waits for data that is moving")
+            : context.finding(
+                .info, .drain, "drain-leaves-data", "the node has the only copy of some data, so it cannot leave yet")
+        finding.details = context.lines(data) { isMoving ? $0.subject : "\($0.subject): \($0.remedy)" }
+        return finding
     }
 
     private func holding(_ tasks: [SwarmTask]) -> ExplainFinding {

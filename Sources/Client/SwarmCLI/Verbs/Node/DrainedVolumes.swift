@@ -12,6 +12,12 @@ struct DrainedVolumes: Sendable {
     private(set) var failure: String?
     /// The pending tasks whose data stays on the node.
     private(set) var heldTasks: Set<ObjectID> = []
+    /// The volumes that move, or may be about to. A drain also moves those that a service names and no task has.
+    private(set) var awaited: [String] = []
+    /// False once the node is known to have no volume.
+    private(set) var hasVolumes: Bool = true
+    /// The volumes without a task that had no move at the last poll.
+    private var resting: Set<String> = []
     /// Between two steps of the leader, a state can look final. It has to be seen twice.
     private var earlier: (failure: String?, held: Set<ObjectID>) = (nil, [])
 
@@ -27,8 +33,18 @@ struct DrainedVolumes: Sendable {
         progress.update(
             local.filter { $0.operation?.action == .move || !tasks(of: $0).isEmpty }.compactMap(\.operation))
         let idle: [VolumeStatus] = isBusy ? [] : local
-        let problem: String? = idle.filter { tasks(of: $0).contains { $0.nodeID == node } }
-            .compactMap(\.moveProblem).first
+        let unattended: [VolumeStatus] = local.filter { $0.users.contains(where: \.follows) && tasks(of: $0).isEmpty }
+            .filter { [.ok, .moving, .backingUp, .restoring].contains($0.state) }
+        let stuck: [VolumeStatus] = idle.filter { tasks(of: $0).contains { $0.nodeID == node } }
+        let problem: String? = (stuck + (isBusy ? [] : unattended)).compactMap(\.moveProblem).first
+        // A move may have to wait for its turn among those of other nodes.
+        let mayQueue: Bool = volumes.contains { $0.operation?.action == .move }
+        let due: [VolumeStatus] = unattended.filter {
+            mayQueue || $0.operation != nil || $0.failedMove != nil || !resting.contains($0.name)
+        }
+        awaited = Set((due + local.filter { $0.operation?.action == .move }).map(\.name)).sorted()
+        resting = mayQueue ? [] : Set(unattended.filter { $0.operation == nil }.map(\.name))
+        hasVolumes = !local.isEmpty
         let held: Set<ObjectID> = Set(idle.flatMap(tasks).filter(\.status.isPendingForVolume).map(\.id))
         (failure, heldTasks) = (problem == earlier.failure ? problem : nil, held.intersection(earlier.held))
         earlier = (problem, held)

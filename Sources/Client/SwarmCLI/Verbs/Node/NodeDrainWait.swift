@@ -101,20 +101,24 @@ enum NodeDrainWait {
         var watch: WaitWatch = WaitWatch(client)
         var boundByTask: [ObjectID: Bool] = [:]
         var (volumes, nextVolumePoll): (DrainedVolumes, Instant) = (DrainedVolumes(), StackClock.now)
+        var staying: Explanation.Finding?
         var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
         while true {
             let isOverdue: Bool = StackClock.now >= deadline
             do {
                 let node: Node = try await client.node(nodeID)
-                let open: [SwarmTask] = try await poll(node, &progress, client)
+                let open: [SwarmTask] = try await poll(node, &progress, except: staying, client)
                 if StackClock.now >= nextVolumePoll {
-                    let isAffected: Bool = open.contains(where: \.spec.mountsLocalVolume)
+                    let isAffected: Bool = volumes.hasVolumes || open.contains(where: \.spec.mountsLocalVolume)
                     volumes.observe(isAffected ? try await statuses(client) : [], on: node.id, open: open)
                     nextVolumePoll = StackClock.now + DrainedVolumes.pollInterval
                     console.write(display.show(volumes.progress.lines(for: console)))
                     console.flush()
                     // Only a limit that the user has set ends the wait for a long move.
                     if volumes.isBusy, !invocation.flags.isSet("wait-timeout") { deadline = StackClock.now + timeout }
+                    if !volumes.isBusy, staying != nil || open.contains(where: { mayBeBound($0, to: node) }) {
+                        staying = await boundTasks(on: node, client)
+                    }
                 }
                 for task in open where task.status.state == .pending && task.status.err != nil {
                     guard boundByTask[task.id] == nil else { continue }
@@ -125,17 +129,24 @@ enum NodeDrainWait {
                     let isBound: Bool = boundByTask[task.id] == true || volumes.heldTasks.contains(task.id)
                     return !isBound || volumes.isBusy || task.status.state != .pending
                 }
-                guard !waiting.isEmpty else { return try await warn(about: open, on: node, invocation) }
+                guard !waiting.isEmpty || !volumes.awaited.isEmpty else {
+                    try await warn(about: open, on: node, invocation)
+                    guard let staying else { return }
+                    let lines: [String] = ["node \(name) is not empty: \(staying.message)"] + staying.remedies
+                    throw CommandFailure(lines.map(\.printable).joined(separator: "\n"))
+                }
                 let subjects: [WaitSubject] = waiting.map { .task($0) }
                 let verdict: String? = await watch.reasonToStop(waitingFor: subjects)
                 let reason: String? = volumes.failure?.printable ?? (volumes.isBusy ? nil : verdict)
                 if isOverdue || reason != nil {
                     let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
                     let cause: String = reason.map { ": \($0)" } ?? " after \(limit)"
-                    let tasks: String = try await list(waiting, client)
+                    let rest: String =
+                        waiting.isEmpty
+                        ? "these volumes remain: \(volumes.awaited.joined(separator: ", ").printable)"
+                        : "these tasks remain:\n\(try await list(waiting, client))"
                     throw await watch.failure(
-                        "node \(name) is not drained\(cause). The drain continues; these tasks remain:\n\(tasks)",
-                        about: subjects)
+                        "node \(name) is not drained\(cause). The drain continues; \(rest)", about: subjects)
                 }
             } catch let error as SwarmError {
                 if error.code == .notFound { throw CommandFailure("stopped waiting: node \(name) was removed") }
@@ -146,6 +157,16 @@ enum NodeDrainWait {
             }
             try await Task.sleep(for: pollInterval)
         }
+    }
+
+    private static func mayBeBound(_ task: SwarmTask, to node: Node) -> Bool {
+        task.nodeID == node.id && task.desiredState <= .running && task.spec.containerSpec?.mounts?.isEmpty == false
+    }
+
+    /// The tasks that a drain leaves with their data in the node's folders. Nil also if the daemon cannot tell.
+    private static func boundTasks(on node: Node, _ client: EngineClient) async -> Explanation.Finding? {
+        let found: Explanation? = try? await client.get("/swarmd/explain/" + node.id, ["type": "node", "all": "1"])
+        return found?.findings.first { $0.reason == "drain-leaves-bound-tasks" }
     }
 
     /// Names what stays behind after a drain that has gone as far as it can.
@@ -168,14 +189,17 @@ enum NodeDrainWait {
     }
 
     private static func poll(
-        _ node: Node, _ progress: inout NodeDrainProgress, _ client: EngineClient
+        _ node: Node, _ progress: inout NodeDrainProgress, except staying: Explanation.Finding?,
+        _ client: EngineClient
     ) async throws(SwarmError) -> [SwarmTask] {
         guard node.spec.availability == "drain" else {
             throw SwarmError(
                 .failedPrecondition, "stopped waiting: the node's availability was set to \(node.spec.availability)")
         }
+        let bound: Set<ObjectID> = Set(staying?.tasks.map(\.id) ?? [])
         var waiting: [SwarmTask] = progress.remaining(
             of: try await client.tasks(filters: [(key: "node", value: node.id)]), on: node)
+        waiting.removeAll { bound.contains($0.id) && $0.desiredState <= .running }
         guard waiting.isEmpty else { return waiting }
         for service in progress.serviceIDs {
             var tasks: [SwarmTask] = []
