@@ -92,6 +92,13 @@ struct AntiAffinityFilter: NodeFilter {
     }
 }
 
+/// Accepts the nodes that have the task's volumes that were made by hand.
+struct VolumeFilter {
+    var volumes: [(name: String, nodes: [Bool])] = []
+
+    func missingVolume(at node: Int) -> String? { volumes.first { !$0.nodes[node] }?.name }
+}
+
 /// The filters for one set of requirements, in the order in which they run.
 ///
 /// They are properties and not a list, so that the compiler can inline them: they run for each node and service.
@@ -104,6 +111,7 @@ struct FilterChain {
     private var hostPorts = HostPortFilter()
     private var replicas = ReplicaFilter()
     private var runtime = RuntimeFilter()
+    private var mounted = VolumeFilter()
     var affinity = AffinityFilter()
     var antiAffinity = AntiAffinityFilter()
 
@@ -122,6 +130,7 @@ struct FilterChain {
             case .hostPort(let port): hostPorts.ports.insert(port)
             case .maxReplicas(let limit): replicas.limit = Int(clamping: limit)
             case .runtime(let name): runtime.name = name
+            case .volume(let name): mounted.volumes.append((name, locations.nodes(mounting: name)))
             case .with(let service): affinity.require(locations.nodes(ofPartner: service))
             case .avoid(let service, _): antiAffinity.exclude(locations.nodes(running: service))
             case .alone: antiAffinity.avoidsOwnTasks = true
@@ -142,6 +151,7 @@ struct FilterChain {
         if !hostPorts.accepts(node, ledger, tally) { return .hostPort }
         if !replicas.accepts(node, ledger, tally) { return .maxReplicas }
         if !runtime.accepts(node, ledger, tally) { return .runtime }
+        if !mounted.volumes.isEmpty, let name = mounted.missingVolume(at: node) { return .volume(name) }
         if !affinity.accepts(node, ledger, tally) { return .with }
         return antiAffinity.accepts(node, ledger, tally) ? nil : .avoid
     }

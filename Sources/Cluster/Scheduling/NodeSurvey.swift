@@ -34,8 +34,12 @@ package struct NodeSurvey {
         return Requirement.all(of: task).filter { seen.insert($0).inserted }
     }
 
-    /// The requirements that follow from `placement.with` and `placement.avoid`, of this service and of others.
+    /// The requirements that follow from `placement.with` and `placement.avoid`, of this service and of others,
+    /// and from its volumes that only some nodes have.
     package func affinities(of service: Service) -> [Requirement] { locations.requirements(of: service.spec.name) }
+
+    /// The same for the volumes that have the task's slot in their names.
+    package func volumes(ofSlotOf task: SwarmTask) -> [Requirement] { locations.requirements(ofSlotOf: task) }
 
     /// Checks one node, or all in the order of their IDs.
     package func fits(_ requirements: [Requirement], of service: ObjectID, on only: ObjectID? = nil) -> [Fit] {

@@ -23,12 +23,14 @@ package enum Requirement: Sendable, Hashable {
     case alone
     /// The node holds the volumes of the task's sticky slot.
     case slotNode(ObjectID)
+    /// The node has the `MountedVolume` of this name.
+    case volume(String)
 
     /// Whether the node's other tasks decide it.
     package var dependsOnOtherTasks: Bool {
         switch self {
         case .nanoCPUs, .memory, .generic, .devices, .hostPort, .maxReplicas, .with, .avoid, .alone: true
-        case .availability, .plugin, .runtime, .constraint, .platform, .slotNode: false
+        case .availability, .plugin, .runtime, .constraint, .platform, .slotNode, .volume: false
         }
     }
 
@@ -60,11 +62,10 @@ package enum Requirement: Sendable, Hashable {
 }
 
 /// Why a node does not take a task. Docker's reasons come first, in the order in which Docker checks.
-enum Refusal: Int, Hashable, Comparable {
+enum Refusal: Hashable, Comparable {
     case notAvailable, resources, plugin, constraints, platform, hostPort, maxReplicas, runtime, with, avoid
     case devices
-
-    static func < (left: Refusal, right: Refusal) -> Bool { left.rawValue < right.rawValue }
+    case volume(String)
 
     func text(_ count: Int) -> String {
         let nodes = count == 1 ? "1 node" : "\(count) nodes"
@@ -72,6 +73,7 @@ enum Refusal: Int, Hashable, Comparable {
         case .notAvailable: "\(nodes) not available for new tasks"
         case .resources: "insufficient resources on \(nodes)"
         case .devices: "devices missing or reserved on \(nodes)"
+        case .volume(let name): "volume \(name) has to be created on \(nodes) as on the others"
         case .plugin: "missing plugin on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .platform: "unsupported platform on \(nodes)"

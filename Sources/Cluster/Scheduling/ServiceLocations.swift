@@ -21,8 +21,40 @@ struct ServiceLocations {
         if !graph.isEmpty { added[service, default: []].append(node) }
     }
 
-    /// The affinity requirements of a service's new tasks.
+    /// What a service's new tasks require beyond their spec, in any slot.
     func requirements(of service: String) -> [Requirement] {
+        guard store.volumes.count > 0, let id = store.services.named(service)?.id else {
+            return affinities(of: service)
+        }
+        return affinities(of: service) + volumes(of: id, inSlot: nil)
+    }
+
+    /// What a task requires beyond that, because its slot is in a volume's name.
+    func requirements(ofSlotOf task: SwarmTask) -> [Requirement] {
+        guard store.volumes.count > 0, let id = task.serviceID, let slot = task.slot else { return [] }
+        return volumes(of: id, inSlot: slot)
+    }
+
+    /// For each node, whether it has the `MountedVolume`.
+    func nodes(mounting name: String) -> [Bool] {
+        var found = Array(repeating: false, count: isAvailable.count)
+        for node in store.volumes[name]?.mountingNodes ?? [] {
+            if let position = positions[node] { found[position] = true }
+        }
+        return found
+    }
+
+    /// The names that have the slot, or else those without one. A volume that all nodes have asks nothing.
+    private func volumes(of service: ObjectID, inSlot slot: Int?) -> [Requirement] {
+        store.volumes.mounts(of: service).compactMap { mount in
+            guard mount.isPerSlot == (slot != nil) else { return nil }
+            let name: String = mount.name(inSlot: slot ?? 1)
+            guard store.volumes[name]?.mountingNodes != nil, nodes(mounting: name).contains(false) else { return nil }
+            return .volume(name)
+        }
+    }
+
+    private func affinities(of service: String) -> [Requirement] {
         guard !graph.isEmpty else { return [] }
         let name = service.lowercased()
         // Of services that need each other, one has to go first.

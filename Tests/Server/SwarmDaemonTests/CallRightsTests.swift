@@ -27,7 +27,7 @@ struct CallRightsTests {
     private static let forStoredNodes: Set = [
         "access.table", "ca.renew", "gossip.keys", "images.check", "images.policies", "node.announce",
         "peering.directory", "task.file", "identity.issue", "volumes.named", "volumes.report", "edge.table",
-        "swarm.level",
+        "swarm.level", "volumes.homes", "volumes.left-behind",
     ]
     private static let forManagers = Set(
         ["audit.fetch", "ca.follow", "task.logs", "nodes.backups.list", "task.logs.search", "nodes.logs.list"]
@@ -39,12 +39,12 @@ struct CallRightsTests {
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.compare", "volumes.discard", "volumes.list", "volumes.wake",
                 "image-presence", "webhook-backlog", "webhook-progress", "edge.problems",
-                "paths.listen", "paths.send",
+                "paths.listen", "paths.send", "volumes.mounts",
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
         "volumes.report", "edge.table", "nodes.edge.problems", "nodes.disk-usage", "task.logs.search",
-        "nodes.logs.list", "nodes.volumes.compare", "nodes.expiries", "nodes.cleanup",
+        "nodes.logs.list", "nodes.volumes.compare", "nodes.expiries", "nodes.cleanup", "nodes.volumes.mounts",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

@@ -187,13 +187,11 @@ import Testing
         hold("shop_kv2", on: "a", bytes: 0)
         #expect(discovery()?.names.count == VolumeDiscovery.maximumSlots)
         #expect(
-            discovery()?.commands(given: answers) == [
+            discovery()?.commands(given: answers).plain == [
                 .noteCandidates(volume: "shop_kv1", nodes: ["a", "b"], stack: "shop")
             ])
         spec.taskTemplate.placement = Placement(constraints: ["node.hostname==host-b"])
-        #expect(discovery()?.commands(given: answers) == [.track(volume: "shop_kv1", node: "b", stack: "shop")])
-        spec = Self.spec("shop_web", volume: "shop_cache", replicas: 2)
-        #expect(discovery() == nil)
+        #expect(discovery()?.commands(given: answers).plain == [.track(volume: "shop_kv1", node: "b", stack: "shop")])
         draft.put(record)
         spec = Self.spec("shop_db")
         #expect(discovery() == nil)

@@ -63,7 +63,7 @@ package enum LeaderCommand: Sendable {
             caller.role >= .operator ? nil : "that needs an operator"
         case .volume(.setLossPolicy), .confirmLevel:
             caller.role == .admin && caller.stacks == nil ? nil : "that needs an admin"
-        case .scale, .volume(.report), .volume(.noteCandidates):
+        case .scale, .volume(.report), .volume(.noteCandidates), .volume(.noteMounted):
             caller.identity == .daemon && caller.role == .admin ? nil : "only nodes can do that"
         }
     }

@@ -22,6 +22,11 @@ extension RequestHandler {
         if node.status.state == "ready" && !force {
             throw Self.rpc(.failedPrecondition, "node \(id) is not down and can't be removed")
         }
+        if !force {
+            do throws(SwarmError) { try Retirement.checkRemoval(of: node, in: store) } catch {
+                throw Self.rpc(error.code, error.message)
+            }
+        }
         var actions: [StoreAction] = [.remove(.node, id)]
         if var cluster = store.cluster {
             cluster.expel(id, at: time)

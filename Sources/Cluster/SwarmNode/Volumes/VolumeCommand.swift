@@ -1,3 +1,4 @@
+package import Store
 import SwarmCore
 package import SwarmModel
 
@@ -38,6 +39,8 @@ package enum VolumeCommand: ResourcePayload, Equatable {
     case track(volume: String, node: ObjectID, stack: String?)
     /// The same for data on several nodes, or only on nodes that its service cannot use.
     case noteCandidates(volume: String, nodes: [ObjectID], stack: String?)
+    /// Records the nodes that have a volume whose data lies elsewhere.
+    case noteMounted(MountedVolume)
     case cancel(operation: ObjectID)
     case setLossPolicy(VolumeLossPolicy)
     /// Only the daemon sends it.
@@ -57,7 +60,7 @@ package enum VolumeCommand: ResourcePayload, Equatable {
         case .adopt: "volume.adopt"
         case .cancel: "volume.cancel"
         case .setLossPolicy: "swarm.update"
-        case .track, .noteCandidates, .report: nil
+        case .track, .noteCandidates, .noteMounted, .report: nil
         }
     }
 

@@ -34,7 +34,7 @@ final class ExplainContext {
 
     /// What the scheduler requires of a pending task's node: by its spec, by affinities, and by its sticky slot.
     func requirements(of task: SwarmTask) -> [Requirement] {
-        let own = NodeSurvey.requirements(of: task)
+        let own = NodeSurvey.requirements(of: task) + nodes.volumes(ofSlotOf: task)
         guard let service = store.services[task.serviceID ?? ""] else { return own }
         let affinities = affinities(of: service)
         guard let node = task.slot.flatMap({ policies[service.id]?.slotNodes[$0] }) else { return own + affinities }

@@ -96,6 +96,7 @@ struct FilterReport {
         case .avoid(let service, _):
             return "must have no task of \(context.serviceName(service)), and has \(isPassed ? "none" : "one")"
         case .alone: return "has \(Wording.count(fit.serviceTasks, "task")) of the service, which avoids itself"
+        case .volume(let name): return "needs the volume \(name), and has \(isPassed ? "it" : "none")"
         case .slotNode(let id): return "the slot's volumes are on \(context.nodeName(id))"
         }
     }

@@ -37,7 +37,7 @@ struct PolicyFindings {
     }
 
     private var affinity: ExplainFinding? {
-        let rules = context.affinities(of: service)
+        let rules = context.affinities(of: service).filter(\.dependsOnOtherTasks)
         guard !rules.isEmpty else { return nil }
         let fits = context.nodes.fits(rules, of: service.id)
         let broken = fits.filter { fit in

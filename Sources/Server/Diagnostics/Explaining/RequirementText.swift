@@ -20,6 +20,7 @@ extension Requirement {
         case .with: "placement-with"
         case .avoid, .alone: "placement-avoid"
         case .slotNode: "sticky-slot"
+        case .volume: "volume"
         }
     }
 
@@ -40,6 +41,7 @@ extension Requirement {
         case .with: "placement.with not met"
         case .avoid, .alone: "placement.avoid not met"
         case .slotNode: "not the slot's node"
+        case .volume(let name): "no volume \(name)"
         }
     }
 
@@ -80,6 +82,9 @@ extension Requirement {
             return "Add a node, or remove the rule with "
                 + "\(update("--label-rm \(ServiceOptionTable.prefix)placement.avoid"))."
         case .slotNode: return "Give the slot another node with `swarmctl service reassign`."
+        case .volume(let name):
+            return "Run `swarmctl volume create` for \(name) on another node, with the options that `volume inspect` "
+                + "shows. Or put them into the service's mount, so that each node creates it."
         }
     }
 }

@@ -58,7 +58,8 @@ cluster kill 5
 
 echo "== a name means the node that has not left"
 eventually 60 "the worker" is_at 3
-cluster ctl 3 swarm leave >/dev/null
+refused 'volume clones' cluster ctl 3 swarm leave
+cluster ctl 3 swarm leave --force >/dev/null
 join 3
 eventually 30 "an update by name" ctl node update --label-add disk=ssd node3
 is "the node of that name" "$(cluster ctl 3 info --format '{{.Swarm.NodeID}}')" "$(ctl node inspect --format '{{.ID}}' node3)"

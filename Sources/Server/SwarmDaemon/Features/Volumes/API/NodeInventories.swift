@@ -8,6 +8,8 @@ struct NodeInventories: Sendable {
     var byNode: [ObjectID: VolumeInventory] = [:]
     /// The nodes that were asked and did not respond.
     var silent: [ObjectID] = []
+    /// The answers to `VolumeCalls.mounts`.
+    var mounts: [ObjectID: [String: Bool]] = [:]
 
     /// All calls together take at most twice the timeout.
     static func ask(
@@ -20,6 +22,21 @@ struct NodeInventories: Sendable {
         ) { _ in query }
         let answers: [ObjectID: VolumeInventory] = results.compactMapValues { try? $0.get() }
         return NodeInventories(byNode: answers, silent: nodes.filter { answers[$0] == nil })
+    }
+
+    /// Also asks what the names stand for, on the nodes where they may be something else than plain directories.
+    static func search(_ nodes: [Node], for names: [String], _ calls: NodeCalls) async -> NodeInventories {
+        let timeout: Duration = VolumeDiscovery.timeout
+        var answers: NodeInventories = await ask(nodes.map(\.id), for: names, timeout: timeout, calls)
+        let further: [ObjectID] = nodes.filter { node in
+            answers.byNode[node.id].map { node.hasVolumePlugin || $0.external?.isEmpty == false } == true
+        }.map(\.id)
+        guard !further.isEmpty else { return answers }
+        // A plugin may have to ask its server.
+        answers.mounts = await calls.callAll(
+            VolumeCalls.mounts, on: further, timeout: standardTimeout, totalTimeout: standardTimeout
+        ) { _ in names }.compactMapValues { try? $0.get() }
+        return answers
     }
 
     /// By name, each in the order of the nodes' IDs.

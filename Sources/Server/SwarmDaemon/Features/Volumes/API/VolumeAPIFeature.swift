@@ -21,18 +21,39 @@ struct VolumeAPIFeature: DaemonFeature {
         await MountRoutes(api: api).warnings(about: spec, rehearsedIn: copy)
     }
 
-    /// Records where a volume's data is before the first task could start without it. It never fails the request.
-    nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async -> Principal {
-        guard VolumeDiscovery.mayApply(to: request), await node.view.isManager,
-            let discovery = VolumeDiscovery(request, as: principal, in: await node.view.store)
-        else { return principal }
-        let answers: NodeInventories = await NodeInventories.ask(
-            discovery.nodes, for: discovery.names, timeout: VolumeDiscovery.timeout, node.nodeCalls)
-        await withDiscardingTaskGroup { [view = node.view] group in
-            for command in discovery.commands(given: answers) {
-                group.addTask { try? await view.write(LeaderCommand.volume(command).request()) }
+    /// Records where a volume's data is before the first task could start without it. It fails the request only for
+    /// an external volume that is missing.
+    nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
+        -> Principal
+    {
+        guard let discovery = await discovery(for: request, as: principal) else { return principal }
+        let answers: NodeInventories = await .search(discovery.nodes, for: discovery.names, node.nodeCalls)
+        try discovery.external.requireVolumes(given: answers)
+        let (mounted, plain) = discovery.commands(given: answers)
+        for commands in [mounted, plain] {
+            await withDiscardingTaskGroup { [view = node.view] group in
+                for command in commands {
+                    group.addTask { try? await view.write(LeaderCommand.volume(command).request()) }
+                }
             }
         }
         return principal
+    }
+
+    /// This refusal stops a deployment before its first change.
+    nonisolated func willRehearse(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
+        -> Principal
+    {
+        guard let discovery = await discovery(for: request, as: principal), !discovery.external.names.isEmpty else {
+            return principal
+        }
+        let check: ExternalVolumeCheck = discovery.external
+        try check.requireVolumes(given: await .search(discovery.nodes, for: check.names, node.nodeCalls))
+        return principal
+    }
+
+    private nonisolated func discovery(for request: ControlRequest, as principal: Principal) async -> VolumeDiscovery? {
+        guard VolumeDiscovery.mayApply(to: request), await node.view.isManager else { return nil }
+        return VolumeDiscovery(request, as: principal, in: await node.view.store)
     }
 }

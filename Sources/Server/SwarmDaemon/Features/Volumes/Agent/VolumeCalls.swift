@@ -20,6 +20,13 @@ enum VolumeCalls {
         "volumes.report", isSlow: true, request: .json(maximumBytes: 2 << 20), response: .json)
     /// Of these volumes of the caller, those that a service names.
     static let named = NodeCall<StoredNode, [String], [String]>("volumes.named")
+    /// Of these names, those whose data is on another node than the caller.
+    static let homes = NodeCall<StoredNode, [String], [TwinCheck.Home]>("volumes.homes")
+    /// What keeps the caller from leaving the swarm.
+    static let leftBehind = NodeCall<StoredNode, Wake, [String]>("volumes.left-behind")
+    /// Of these names, those that have options or a plugin. The value says whether a server or a plugin has the data.
+    static let mounts = NodeCall<AnyManager, [String], [String: Bool]>(
+        "nodes.volumes.mounts", isSlow: true, request: .json, response: .json)
     /// Makes a node report now, because its orders have changed.
     static let wake = NodeCall<AnyManager, Wake, Wake>("nodes.volumes.wake")
     static let inventory = NodeCall<AnyManager, InventoryQuery, VolumeInventory>(

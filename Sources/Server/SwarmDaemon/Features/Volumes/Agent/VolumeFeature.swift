@@ -1,6 +1,7 @@
 import ContainerdRuntime
 import Dispatching
 import HostSystem
+import Ports
 import Store
 import SwarmCore
 import SwarmModel
@@ -20,11 +21,17 @@ final class VolumeFeature: DaemonFeature {
     private let transfer: VolumeTransfer
     /// Nil on a node without a real runtime.
     private var local: (keeper: LocalVolumeKeeper, agent: VolumeAgent)?
+    private var checks: VolumeGuard?
+    private let mountWatch: MountWatch
     private var ticks: Int = 0
     /// The session and the epoch for which the node has begun to report.
     private var reportedSession: [UInt64]?
 
-    init(_ node: NodeParts) { (self.node, transfer) = (node, VolumeTransfer(node)) }
+    init(_ node: NodeParts) {
+        self.node = node
+        transfer = VolumeTransfer(node)
+        mountWatch = MountWatch(node)
+    }
 
     func start(on host: DaemonHost) async {
         let keeper = LocalVolumeKeeper(host.runtime, node.context)
@@ -40,6 +47,7 @@ final class VolumeFeature: DaemonFeature {
             try await self.send(report)
         }
         local = (keeper, agent)
+        checks = VolumeGuard(node: node, copies: keeper.copies, volumes: host.runtime)
         transfer.offer = { request, caller throws(SwarmError) in try await agent.offer(request, to: caller) }
         node.tasks.checkVolumes = { claims, isStarting throws(SwarmError) in
             do throws(SwarmError) {
@@ -64,6 +72,26 @@ final class VolumeFeature: DaemonFeature {
         local?.agent.reportSoon(evenIfEmpty: false)
     }
 
+    // MARK: Requests on this node
+
+    func admit(_ request: ContainerRequest, images: any ImageStore) async throws(SwarmError) -> ContainerRequest {
+        if ["", "local"].contains(request.host.volumeDriver ?? "") {
+            try await requireNoTwin(for: request.spec.mounts ?? [])
+        }
+        return request
+    }
+
+    func requireNoTwin(for mounts: [Mount]) async throws(SwarmError) {
+        try await checks?.requireNoTwin(among: TwinCheck.names(in: mounts))
+    }
+
+    nonisolated func willSubmit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError)
+        -> Principal
+    {
+        if case .leaveSwarm(force: false) = request { try await checks?.requireNoDataLeftBehind() }
+        return principal
+    }
+
     // MARK: Calls
 
     func addCalls(to calls: ClusterCallServer) {
@@ -72,6 +100,11 @@ final class VolumeFeature: DaemonFeature {
         }
         calls.on(VolumeCalls.named) { names, caller in VolumeDispatch(caller.store).named(among: names, on: caller.node)
         }
+        calls.on(VolumeCalls.homes) { names, caller in
+            TwinCheck.homes(of: names, beside: caller.node, in: caller.store)
+        }
+        calls.on(VolumeCalls.leftBehind) { _, caller in Retirement.obstacles(of: caller.node.id, in: caller.store) }
+        calls.on(VolumeCalls.mounts) { names, _ in await self.mounts(among: names) }
         calls.on(VolumeCalls.wake) { request, _ in
             await self.local?.agent.reportSoon()
             return request
@@ -149,6 +182,16 @@ final class VolumeFeature: DaemonFeature {
         }
     }
 
+    private func mounts(among names: [String]) async -> [String: Bool] {
+        var found: [String: Bool] = [:]
+        for name in names where !Task.isCancelled {
+            guard let info = try? await checks?.volumes.volume(name), info.driver != "local" || !info.options.isEmpty
+            else { continue }
+            found[name] = info.driver != "local" || Mount.networkFileSystems.contains(info.options["type"] ?? "")
+        }
+        return found
+    }
+
     // MARK: The leader
 
     func didCommit(_ commit: Commit) {
@@ -160,6 +203,7 @@ final class VolumeFeature: DaemonFeature {
         ticks += 1
         guard node.driver.isLeader, ticks.isMultiple(of: Self.ticksPerReminder) else { return }
         wake(VolumeDispatch(node.driver.store).awaitedNodes)
+        mountWatch.beginRound()
     }
 
     private func wake(_ nodes: Set<ObjectID>) {
