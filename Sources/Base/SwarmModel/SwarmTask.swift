@@ -50,6 +50,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var imageVolumes: [String]?
     /// What the node has seen at the task's writable mounts, in the order of their paths.
     package var mounts: [MountFinding]?
+    /// The number of the ``StorageFence`` that the node has put into effect. The first needs no confirmation.
+    package var fenceNumber: Int?
     /// Use ``reason``.
     package var storedReason: StatusReason?
     package var reasonDigest: UInt32?
@@ -94,7 +96,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
             reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes", roleReport = "RoleReport", shownRole = "Role"
-        case mounts = "Mounts"
+        case mounts = "Mounts", fenceNumber = "FenceNumber"
     }
 }
 
@@ -244,6 +246,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
     package var partnerID: ObjectID? { get { fields.partnerID } _modify { yield &fields.partnerID } }
     package var partnerRoom: Resources? { get { fields.partnerRoom } _modify { yield &fields.partnerRoom } }
     package var sidecars: [SidecarNeed]? { get { fields.sidecars } _modify { yield &fields.sidecars } }
+    package var fence: StorageFence? { get { fields.fence } _modify { yield &fields.fence } }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -324,6 +327,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
         var partnerID: ObjectID?
         var partnerRoom: Resources?
         var sidecars: [SidecarNeed]?
+        var fence: StorageFence?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", name = "Name",
@@ -342,7 +346,7 @@ package struct SwarmTask: Sendable, Codable, Equatable, SwarmObject, CustomRefle
                 edgePorts = "EdgePorts", requiredPorts = "RequiredPorts", stopsForVolume = "StopsForVolume",
                 assignedRole = "AssignedRole", isHandingOver = "HandingOver", imposedRules = "ImposedRules",
                 preemptor = "Preemptor", partnerID = "PartnerID", partnerRoom = "PartnerRoom", sidecars = "Sidecars",
-                isResumable = "Resumable"
+                isResumable = "Resumable", fence = "Fence"
         }
     }
 

@@ -95,6 +95,7 @@ extension World {
         case .answer(let number, let result): "answer \(number): \(describe(result))"
         case .ask(let number, let request, _): "ask \(number) \(request)"
         case .refused(let number): "refused \(number)"
+        case .witness(let message): "\(message)"
         case .withFields(let inner, _): describe(inner)
         }
     }

@@ -99,7 +99,7 @@ extension World {
         let isCall: Bool
         switch message.withoutFields {
         case .request, .ask, .answer, .refused: isCall = true
-        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent, .withFields: isCall = false
+        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent, .witness, .withFields: isCall = false
         }
         let delays = network.delays(
             node, target, loss: network.messageLoss, mayDouble: !isCall, using: &generator)

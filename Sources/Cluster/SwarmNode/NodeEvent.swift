@@ -128,6 +128,7 @@ package enum PeerMessage: Sendable, Equatable {
     case answer(number: UInt64, Result<ControlResponse, SwarmError>)
     /// Not carried out, and never will be.
     case refused(number: UInt64)
+    case witness(WitnessMessage)
     /// Another message with optional fields; see ``PeerField``.
     indirect case withFields(PeerMessage, PeerFields)
 
@@ -135,7 +136,7 @@ package enum PeerMessage: Sendable, Equatable {
     /// answered: a node that was removed learns so.
     var isBelieved: Bool {
         switch self {
-        case .raft, .toAgent, .relayToAgent, .answer, .refused: true
+        case .raft, .toAgent, .relayToAgent, .answer, .refused, .witness: true
         case .toManager, .relayToLeader, .request, .ask: false
         case .withFields(let message, _): message.isBelieved
         }
@@ -199,7 +200,7 @@ package struct NodeMutations: OptionSet, Sendable {
 
 /// What a node's kernel says to a connection to the daemon's port.
 package enum HostAnswer: Sendable {
-    /// The daemon exists, although it may be busy or stopped.
+    /// The daemon exists, although it may be busy or stopped. A firewall's rejection leaves that open too.
     case accepted
     /// The machine is there, and the daemon is not.
     case refused

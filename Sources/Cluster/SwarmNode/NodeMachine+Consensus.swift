@@ -222,6 +222,7 @@ extension NodeMachine {
         if commit.changes.contains(where: { $0.after?.kind == .cluster }) { manager?.nodesToCheck = .all }
         manager?.dispatcher.note(commit)
         manager?.routes.note(commit)
+        manager?.fences.note(commit)
         var effects: [NodeEffect] = []
         if let write {
             manager?.pipeline.settle(on: store)

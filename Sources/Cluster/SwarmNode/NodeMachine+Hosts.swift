@@ -65,7 +65,7 @@ extension NodeMachine {
         hosts[id]?.hasRefused = answer == .refused
         if answer == .refused, overload.allowance > .zero { manager?.nodesToCheck.insert(id) }
         hostAnswered(id, at: now)
-        return []
+        return answer == .refused ? extendLeases(by: id, from: vouched.timeOfRefusal, at: now) : []
     }
 
     private mutating func hostAnswered(_ id: ObjectID, at now: Instant) {

@@ -159,7 +159,9 @@ extension NodeMachine {
         if manager?.nodesToCheck.isEmpty == false || (manager?.checkNodesAt.map { $0 <= now } ?? false) {
             let view = self.view
             var actions = manager?.nodeActions(view, at: now, time: time) ?? []
-            actions += manager?.expiredLeases(at: now, time: time) ?? []
+            let expired = manager?.expiredLeases(at: now, time: time)
+            actions += expired?.actions ?? []
+            for (question, node) in expired?.questions ?? [] { effects += post(.witness(question), to: node) }
             isForced = isForced && store.nodes.isEmpty
             if !actions.isEmpty {
                 effects += append(
@@ -181,6 +183,11 @@ extension NodeMachine {
         {
             effects += append(Pipeline.Write(transaction: Transaction(actions: actions, time: time)), to: &batch)
         }
+        if !isHoldingStatuses, manager?.fences.isDue == true, let ahead = manager?.pipeline.store,
+            let actions = manager?.fences.takeActions(for: ahead), !actions.isEmpty
+        {
+            effects += append(Pipeline.Write(transaction: Transaction(actions: actions, time: time)), to: &batch)
+        }
         if !batch.isEmpty { manager?.pipeline.endBatch() }
         return batch
     }
@@ -194,7 +201,10 @@ extension NodeMachine {
 
     private mutating func nextPlan() -> [StoreAction] {
         guard let plan = manager?.plan, !plan.isEmpty else { return [] }
-        guard mutations.contains(.appliesPlansInPart) else { return manager?.takePlan() ?? [] }
+        guard mutations.contains(.appliesPlansInPart) else {
+            let kept: [StoreAction] = manager?.takePlan() ?? []
+            return FenceKeeper.adding(to: kept, in: manager?.pipeline.store ?? store)
+        }
         manager?.plan = []
         return plan
     }
@@ -327,6 +337,7 @@ extension StoreChange {
         {
             return false
         }
+        if new.hasFoundData, old.status.mounts != new.status.mounts || old.status.state != new.status.state { return false }
         // A move waits for prepared tasks, and a record for the first start.
         if new.volumeClaims != nil, old.status.state != new.status.state, new.status.state >= .ready { return false }
         if new.status.state < .running { return new.status.state != .ready || !new.isStandby }

@@ -110,6 +110,9 @@ package struct NodeMachine: Sendable {
     private var mustStoreAssignment = false
     var drains = TaskDrains()
     var renewal = LeaseRenewal()
+    var vouched = VouchedLeases()
+    /// Nil until the first event.
+    var witness: Witness?
     var confirmation: PendingConfirmation?
     /// What this node has to tell itself.
     var mailbox: [PeerMessage] = []
@@ -239,6 +242,7 @@ package struct NodeMachine: Sendable {
         _ events: some Collection<NodeEvent>, at now: Instant, time: Timestamp
     ) -> [NodeEffect] {
         manager?.noticeOwnPause(at: now)
+        if witness == nil { witness = Witness(at: now) }
         let stall = stalls.step(at: now)
         // A node that has asked for no timer was idle, not stalled.
         updateAllowances(stall: stall != nil && keepsTime && raft.nextDeadline != nil ? stall : nil, at: now)
@@ -346,7 +350,7 @@ package struct NodeMachine: Sendable {
             while !mailbox.isEmpty {
                 effects += receive(mailbox.removeFirst(), from: nodeID, at: now, time: time)
             }
-            effects += advanceDrains(at: now, time) + confirmRoutes() + renewLeases(at: now)
+            effects += advanceDrains(at: now, time) + confirmRoutes() + renewLeases(at: now) + askWitnesses(at: now)
             effects += proceed(at: now, time: time)
         } while !mailbox.isEmpty || manager?.routes.isDue(at: now) == true
         return effects
@@ -404,6 +408,7 @@ package struct NodeMachine: Sendable {
             return enqueue(.peer(source, number: number), .request(own, nil, .daemon), at: now)
         case .answer(let number, let result): return answered(number, result, by: source)
         case .refused(let number): return refused(number, by: source, at: now)
+        case .witness(let message): return receive(message, from: source, at: now)
         case .withFields(let inner, let own): return receive(inner, fields: own, from: source, at: now, time: time)
         }
     }
@@ -463,7 +468,10 @@ package struct NodeMachine: Sendable {
         }
         if session.leader != before { expectNoMoreAnswers(at: now) }
         if (session.removed, session.admitted, session.managers) != (removed, admitted, managers) { peerRevision += 1 }
-        if session.removed != removed { gossip?.expel(session.removed) }
+        if session.removed != removed {
+            gossip?.expel(session.removed)
+            witness?.forget(session.removed)
+        }
         if session.admitted != admitted { effects += limitMembers(at: now, time: time) }
         if session.removed != removed || session.admitted != admitted {
             effects += absorb(agent.receive(.peers(dataPathAddresses), at: time), at: now, time)

@@ -10,7 +10,7 @@ package enum PeerMessageCodec {
 
     package enum Kind: UInt8, Sendable, CaseIterable {
         case raft = 1, toManager = 2, toAgent = 3, request = 4, answer = 5, refused = 6, ask = 7
-        case relayToLeader = 8, relayToAgent = 9
+        case relayToLeader = 8, relayToAgent = 9, witness = 10
     }
 
     package static func encode(_ message: PeerMessage) throws(SwarmError) -> [UInt8] {
@@ -56,6 +56,7 @@ package enum PeerMessageCodec {
             case .failure(let error): writer.error(error)
             }
         case .refused(let number): writer.number(number)
+        case .witness(let message): writer.witnessMessage(message)
         }
     }
 
@@ -114,6 +115,7 @@ package enum PeerMessageCodec {
                 number: number,
                 try reader.flag() ? .success(reader.controlResponse()) : .failure(reader.error()))
         case .refused: return .refused(number: try reader.number())
+        case .witness: return .witness(try reader.witnessMessage())
         }
     }
 }
@@ -130,6 +132,7 @@ extension PeerMessageCodec.Kind {
         case .ask: self = .ask
         case .answer: self = .answer
         case .refused: self = .refused
+        case .witness: self = .witness
         case .withFields(let inner, _): self.init(of: inner)
         }
     }

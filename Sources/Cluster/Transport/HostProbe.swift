@@ -21,7 +21,8 @@ package enum HostProbe {
             return .accepted
         } catch let error as IOError {
             return switch error.errnoCode {
-            case ECONNREFUSED, ECONNRESET: .refused
+            // Fencing takes a refusal as proof that the daemon is not running.
+            case ECONNREFUSED, ECONNRESET: await ResetProbe.isReset(by: target, within: timeout) ? .refused : .accepted
             case EHOSTUNREACH, ENETUNREACH, ETIMEDOUT: .silent
             default: nil
             }

@@ -18,7 +18,7 @@ enum MessagePriority {
         case .withFields(let inner, _): self.init(of: inner)
         case .raft, .toManager(.beat), .relayToLeader(.beat, _), .toAgent(.beatAnswered),
             .relayToAgent(.beatAnswered, _), .toManager(.renewLeases), .relayToLeader(.renewLeases, _),
-            .toAgent(.leasesRenewed), .relayToAgent(.leasesRenewed, _):
+            .toAgent(.leasesRenewed), .relayToAgent(.leasesRenewed, _), .witness:
             self = .urgent
         case .toManager(.routesConfirmed), .toAgent(.confirmRoutes), .toAgent(.acknowledged): self = .small
         default: self = .large

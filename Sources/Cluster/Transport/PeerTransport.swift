@@ -135,7 +135,7 @@ package final class PeerTransport: Sendable {
     private func encode(_ message: PeerMessage, to route: PeerRoute) {
         let delivery: OutgoingQueue.Delivery
         switch PeerMessageCodec.Kind(of: message) {
-        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent:
+        case .raft, .toManager, .toAgent, .relayToLeader, .relayToAgent, .witness:
             delivery = MessagePriority(of: message) == .urgent ? .urgent : .newestWins
         case .request, .ask, .answer, .refused: delivery = .once
         }

@@ -39,6 +39,8 @@ package struct TaskMachine: Sendable, Equatable {
     private var isQuarantined: Bool
     private var isStorageFree: Bool
     package private(set) var awaitsLease: Bool
+    /// The task's own, or that of a sidecar's partner.
+    package private(set) var fence: StorageFence?
     /// The output of a health check that failed during the quarantine, and has not passed since.
     private var deferredFailure: String?
     package private(set) var gate: SidecarGate
@@ -60,6 +62,8 @@ package struct TaskMachine: Sendable, Equatable {
         let opened = task.status.portStatus.ports ?? []
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
+        // The leader wrote this while the node was out of its reach.
+        if status.storedReason == .awaitsFence { status.setError(nil) }
         (ports, gate) = (PortGate(task), SidecarGate(task))
         desired = task.desiredState
         needsInterfacesFirst = task.spec.containerSpec?.sysctls?.isEmpty == false
@@ -196,6 +200,7 @@ package struct TaskMachine: Sendable, Equatable {
             return step == .created ? end(TaskEnd(.failed, "starting", error: text), at: time) : []
         case .leased:
             awaitsLease = false
+            if let number = fence?.number, number > 1 { status.fenceNumber = number }
             return proceed(at: time)
         case .listeners(let found):
             guard isProbed, ports.hasPorts else { return [] }
@@ -261,6 +266,14 @@ package struct TaskMachine: Sendable, Equatable {
         isStorageFree = subject == nil
         status.setError(subject.map { TaskStatus.storageWaitPrefix + $0 }, .awaitsStorage)
         return proceed(at: time)
+    }
+
+    /// A task that has not started waits for its first lease, if the fence needs one.
+    package mutating func setFence(_ new: StorageFence?, at time: Timestamp) -> [TaskOperation] {
+        guard let new, new != fence else { return [] }
+        if new.terms.needsLease != fence?.terms.needsLease { awaitsLease = new.terms.needsLease }
+        fence = new
+        return step == .created ? proceed(at: time) : []
     }
 
     /// The move of the task's volumes has been committed.
@@ -365,8 +378,9 @@ package struct TaskMachine: Sendable, Equatable {
         let last = TaskEnd(
             exitCode: code, oomKilled: oomKilled, cause: cause, unhealthyOutput: unhealthyOutput,
             isWanted: desired <= .complete)
-        if last.reason == .fenced { status.isInterrupted = true }
-        return end(last, at: time)
+        guard last.reason == .fenced else { return end(last, at: time) }
+        status.isInterrupted = true
+        return end(TaskEnd(last.state, last.message, error: fence?.endText ?? last.error, .fenced), at: time)
     }
 
     private mutating func adopt(_ container: AdoptedContainer, at time: Timestamp) -> [TaskOperation] {

@@ -306,6 +306,12 @@ extension Generated {
         messages.append(.answer(number: number(), .success(.created(id(), warnings: texts()))))
         messages.append(.answer(number: number(), .failure(error())))
         messages.append(.refused(number: number()))
+        let sentAt: Instant = leaseRequest().sentAt
+        let witnessed: [WitnessMessage] = [
+            .vouchForMe(sentAt: sentAt), .vouched(sentAt: sentAt), .inquiry(about: id(), sentAt: sentAt),
+            .testimony(about: id(), sentAt: sentAt, quiet: .seconds(30)),
+        ]
+        messages += witnessed.map { .witness($0) }
         messages.append(.relayToLeader(agentMessage(1), of: id()))
         messages.append(.relayToAgent(dispatchMessage(3), of: id()))
         return messages

@@ -17,6 +17,8 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let maxReplicas: Self = Self(rawValue: "max-replicas")
     /// Other nodes may fit, but the slot's untracked volumes are on one that does not.
     package static let volumeNode: Self = Self(rawValue: "volume-node")
+    /// The node on whose disk the service has written to a bind mount cannot run the task.
+    package static let folderNode: Self = Self(rawValue: "folder-node")
     /// The node with the volumes cannot run the task beside the one that it replaces.
     package static let noRoomBesidePredecessor: Self = Self(rawValue: "no-room-beside-predecessor")
     package static let volumeWait: Self = Self(rawValue: "volume-wait")
@@ -54,6 +56,8 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let preempted: Self = Self(rawValue: "preempted")
     /// The task's lease ended, so its node has killed it.
     package static let fenced: Self = Self(rawValue: "fenced")
+    /// The task's node is out of reach and may still write to exclusive storage, so the task is not replaced.
+    package static let awaitsFence: Self = Self(rawValue: "awaits-fence")
     /// The primary serves on, because `primary.hand-over` fails.
     package static let handOverFailed: Self = Self(rawValue: "hand-over-failed")
     package static let noSuchImage: Self = Self(rawValue: "no-such-image")

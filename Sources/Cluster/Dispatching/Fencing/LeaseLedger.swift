@@ -50,26 +50,47 @@ package struct LeaseLedger: Sendable {
     }
 
     /// Ends the tasks of a silent or removed node whose leases are surely over, and says when the next one is.
+    ///
+    /// A ``StorageFence`` also needs the word of its witnesses. `witnesses` are those to ask if `inquiry` lacks it.
     package func expire(
-        on node: ObjectID, lastHeard: Instant?, _ store: ObjectStore, at now: Instant, time: Timestamp
-    ) -> (actions: [StoreAction], next: Instant?) {
+        on node: ObjectID, lastHeard: Instant?, inquiry: Inquiry? = nil, _ store: ObjectStore, at now: Instant,
+        time: Timestamp
+    ) -> (actions: [StoreAction], next: Instant?, witnesses: Set<ObjectID>) {
         var fenced: [SwarmTask] = []
         store.forEachTask(onNode: node) { if $0.mayHoldLease { fenced.append($0) } }
         let start: Instant = max(startedAt, grantedAt[node] ?? startedAt, lastHeard ?? startedAt)
-        let mayReturn: Bool = store.nodes[node].map { !$0.status.hasLeft && $0.spec.availability != "drain" } ?? false
+        let member: Node? = store.nodes[node].flatMap { $0.status.hasLeft ? nil : $0 }
+        let mayReturn: Bool = member.map { $0.spec.availability != "drain" } ?? false
+        var witnesses: Set<ObjectID> = []
         var (actions, next): ([StoreAction], Instant?) = ([], nil)
         for var task in fenced.sorted(by: { $0.id < $1.id }) {
             let delay: Duration? = mayReturn && task.desiredState <= .running ? task.options.rescheduleAfter : nil
-            let end: Instant = start + max(Lease.withMargin(task.options.fenceAfter ?? .zero), delay ?? .zero)
+            // Nobody vouches for a node that was removed, and a task that was never told to start has no process.
+            let terms: [FenceTerms] =
+                member == nil || task.desiredState == .ready
+                ? [] : task.activeFence?.possibleTerms(given: task.status) ?? []
+            let lease: Duration = task.options.fenceAfter ?? terms.map(\.lease).max() ?? FenceTerms.standardLease
+            let end: Instant = start + max(Lease.withMargin(lease), delay ?? .zero)
             guard end <= now else {
                 next = min(next ?? end, end)
                 continue
             }
+            let quiet: [ObjectID: Duration] = inquiry.flatMap { $0.sentAt >= end ? $0.quiet : nil } ?? [:]
+            guard terms.allSatisfy({ $0.hasLapsed(quiet: quiet) }) else {
+                witnesses.formUnion(terms.flatMap(\.witnesses))
+                next = min(next ?? now + Inquiry.interval, now + Inquiry.interval)
+                if now >= end + Inquiry.interval, task.status.err == nil {
+                    let name: String = member?.description.hostname ?? node
+                    task.status.setError(task.fence?.waitText(node: name), .awaitsFence)
+                    actions.append(.update(.task(task)))
+                }
+                continue
+            }
             (task.status.state, task.status.timestamp, task.status.isInterrupted) = (.orphaned, time, true)
             task.status.message = "its lease has ended"
-            task.status.setError("fenced: its node did not renew the lease", .fenced)
+            task.status.setError(task.activeFence?.endText ?? "fenced: its node did not renew the lease", .fenced)
             actions.append(.update(.task(task)))
         }
-        return (actions, next)
+        return (actions, next, witnesses)
     }
 }

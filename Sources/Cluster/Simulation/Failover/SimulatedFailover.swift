@@ -47,6 +47,12 @@ struct SimulatedFailover {
     // MARK: Fencing
 
     static func extendLease(of id: String, to end: Instant, on node: Int, in world: inout World) {
+        guard end != Lease.never else {
+            if world.nodes[node].containers[id]?.leaseEnd ?? .max > world.now {
+                world.nodes[node].containers[id]?.leaseEnd = nil
+            }
+            return
+        }
         var rest: Int64 = (end - world.clocks(of: node).0).wholeNanoseconds * 1000 / (1000 + world.nodes[node].drift)
         if world.plan.worldMutations.contains(.killsLate) { rest += 6_000_000_000 }
         let time: Int64 = world.now + rest

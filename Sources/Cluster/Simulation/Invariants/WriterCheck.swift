@@ -13,10 +13,15 @@ struct WriterCheck {
 
     /// The tasks of nodes that a leader has given up. Only fencing could keep them from storage on a server.
     private var unfenced: Set<ObjectID> = []
+    /// The tasks whose storage fence was lifted, or whose node the user has removed.
+    private var released: Set<ObjectID> = []
 
     mutating func noteLostNodes(in store: ObjectStore) {
         store.tasks.forEach { task in
             if let node = task.nodeID, store.nodes[node]?.cannotStop(task) != false { unfenced.insert(task.id) }
+            if let fence = task.fence, fence.isLifted || store.nodes[fence.terms.holder]?.status.hasLeft != false {
+                released.insert(task.id)
+            }
         }
     }
 
@@ -27,7 +32,9 @@ struct WriterCheck {
             for (_, old) in other.containers.sorted(by: { $0.key < $1.key }) where old.info.state == .running {
                 let held: Set<String> = Self.holdings(of: old, on: other.index, world.checker.truth)
                 guard old.task != new.task, let name = held.intersection(wanted).min() else { continue }
-                guard other.index == node || unfenced.isDisjoint(with: [old.task, new.task]) else { continue }
+                let isFenced: Bool = old.assigned?.activeFence != nil && !released.contains(old.task)
+                let isExcused: Bool = unfenced.contains(new.task) || unfenced.contains(old.task) && !isFenced
+                guard other.index == node || !isExcused else { continue }
                 guard !Self.mayShare(old, new, on: other) else { continue }
                 throw Violation(text: "\(name) has two writers: \(old.info.name) and \(new.info.name)")
             }

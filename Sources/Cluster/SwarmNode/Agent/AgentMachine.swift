@@ -65,6 +65,8 @@ package struct AgentMachine: Sendable {
     private var probes = TaskProbes()
     /// The length of each lease that a task needs now.
     private(set) var leases: [ObjectID: Duration] = [:]
+    /// The tasks whose fence needs no lease any more, with the fence's number.
+    private(set) var endedLeases: [ObjectID: Int] = [:]
     private var portWatches = PortWatches()
     private(set) var external: ExternalEndpoints
     package private(set) var counts = TaskCounts()
@@ -187,6 +189,11 @@ package struct AgentMachine: Sendable {
                 effects += step(task.id, at: time) { $0.shortenGracePeriod() }
             }
             if machines[task.id] == nil { effects += adopt(task, at: time) }
+            if before?.fence != task.fence {
+                for id in [task.id] + sidecars.sidecars(of: task.id) {
+                    effects += step(id, at: time) { $0.setFence(task.fence, at: time) }
+                }
+            }
             effects += step(task.id, at: time) { $0.receive(.desired(task.desiredState), at: time) }
             effects += step(task.id, at: time) { $0.setReadinessProbe(task.options.hasReadinessProbe, at: time) }
             effects += step(task.id, at: time) { $0.setPorts(of: task, at: time) + $0.followRole(of: task) }
@@ -252,6 +259,7 @@ package struct AgentMachine: Sendable {
         var machine = TaskMachine(
             task: task, containerID: containerID, hasHealthCheck: facts.hasHealthCheck(task) || hasFoundCheck,
             isFenced: lease(of: task) != nil)
+        _ = machine.setFence(leaseHolder(for: task)?.fence, at: time)
         machine.hostModePorts = numbered(machine.hostModePorts)
         if let info, info.state == .running { _ = machine.receive(.imageVolumesFound(info.imageVolumes), at: time) }
         taskIDsByContainer[containerID] = task.id
@@ -420,7 +428,10 @@ package struct AgentMachine: Sendable {
                 let change: ProbeChange? = probes.update(purpose.probeID(of: id), to: probe(of: id, for: purpose))
                 if let change { effects.append(.probe(change)) }
             }
-            leases[id] = machine.needsLease ? tasks[id].flatMap(lease(of:)) : nil
+            let fence: StorageFence? = machine.needsLease ? machine.fence : nil
+            let isLeased: Bool = fence?.terms.needsLease == true
+            leases[id] = isLeased ? fence?.terms.lease : machine.needsLease ? tasks[id].flatMap(lease(of:)) : nil
+            endedLeases[id] = isLeased || fence?.number == 1 ? nil : fence?.number
             let namespaces: String = facts.namespaceDirectory
             if let change = portWatches.update(id, machines[id], tasks[id], namespaces) { effects.append(change) }
         }

@@ -8,7 +8,7 @@ struct LeaseRenewal: Sendable {
     private var askedAt: Instant?
     private var askedIn: SessionID?
     private var askedFor: Set<ObjectID> = []
-    private var renewedFrom: Instant?
+    private(set) var renewedFrom: Instant?
 
     var nextDeadline: Instant? { askedAt.map { $0 + Lease.renewalInterval } }
 
@@ -27,8 +27,8 @@ struct LeaseRenewal: Sendable {
         let unrenewed: [ObjectID] = askedAt != nil && renewedFrom == askedAt ? [] : agent.leases.keys.sorted()
         let checks: [AgentEffect] = unrenewed.compactMap { id in
             guard let machine = agent.machines[id], machine.mayHaveProcess else { return nil }
-            // The guard of a running sidecar that has no lease yet would kill it at once.
-            if machine.awaitsLease, agent.tasks[id]?.partnerID != nil { return nil }
+            // The guard of a task that was fenced while it ran, and has no lease yet, would kill it at once.
+            if machine.awaitsLease, machine.fence != nil || agent.tasks[id]?.partnerID != nil { return nil }
             return .lease(task: id, containerID: machine.containerID, term: nil)
         }
         (askedAt, askedIn, askedFor) = (now, session, Set(agent.leases.keys))
@@ -41,7 +41,11 @@ struct LeaseRenewal: Sendable {
         guard renewedFrom ?? start <= start, start <= now else { return [] }
         renewedFrom = start
         let sidecars: [ObjectID] = agent.leases.keys.filter { agent.tasks[$0]?.partnerID.map(tasks.contains) == true }
-        return (tasks + sidecars.sorted()).compactMap { id in
+        // A leader ends a task with a storage fence only once it is dead. One of release 0.5 does not list such tasks.
+        let running: [ObjectID] = agent.leases.keys.filter { id in
+            agent.machines[id].map { $0.fence != nil && $0.mayHaveProcess } == true
+        }
+        return Set(tasks + sidecars + running).sorted().compactMap { id in
             guard let length = agent.leases[id], start + length > now, let container = agent.containerID(ofTask: id)
             else { return nil }
             return .lease(task: id, containerID: container, term: start..<start + length)

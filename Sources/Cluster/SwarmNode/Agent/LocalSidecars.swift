@@ -21,6 +21,8 @@ struct LocalSidecars: Sendable {
         if members[partner]?.isEmpty == true, partner == id || tasks[partner] == nil { members[partner] = nil }
     }
 
+    func sidecars(of partner: ObjectID) -> [ObjectID] { members[partner]?.sorted() ?? [] }
+
     /// Whether the task or one of its sidecars may change the routes of their namespace.
     func mayChangeRoutes(_ task: SwarmTask, in agent: AgentMachine) -> Bool {
         if Self.isRouter(task) { return true }
@@ -67,10 +69,13 @@ extension AgentMachine {
         return joined != .namespace(path: facts.namespaceDirectory + "/" + container)
     }
 
-    /// The length of the task's lease. A sidecar has that of its partner, which may be adopted after it.
-    func lease(of task: SwarmTask) -> Duration? {
-        guard let id = task.partnerID else { return task.options.fenceAfter }
-        return (tasks[id] ?? assignment?.tasks.first { $0.id == id })?.options.fenceAfter
+    /// The length of the lease that `fence.after` gives the task.
+    func lease(of task: SwarmTask) -> Duration? { leaseHolder(for: task)?.options.fenceAfter }
+
+    /// A sidecar has the lease of its partner, which may be adopted after it.
+    func leaseHolder(for task: SwarmTask) -> SwarmTask? {
+        guard let id = task.partnerID else { return task }
+        return tasks[id] ?? assignment?.tasks.first { $0.id == id }
     }
 
     /// The task and container whose network a task has: its own, or its partner's. Nil if the partner is gone.

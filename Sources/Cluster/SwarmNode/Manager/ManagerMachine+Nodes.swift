@@ -109,15 +109,29 @@ extension ManagerMachine {
     }
 
     /// Ends the fenced tasks that have surely been killed. A node that is ready reports that itself.
-    mutating func expiredLeases(at now: Instant, time: Timestamp) -> [StoreAction] {
+    mutating func expiredLeases(
+        at now: Instant, time: Timestamp
+    ) -> (actions: [StoreAction], questions: [(WitnessMessage, to: ObjectID)]) {
         let store: ObjectStore = pipeline.store
         var silent: [ObjectID] = store.lostNodes
         store.nodes.forEach { if $0.status.state != "ready" { silent.append($0.id) } }
-        return silent.sorted().flatMap { node in
-            let found = leases.expire(on: node, lastHeard: dispatcher.lastHeard(node), store, at: now, time: time)
+        let earlier: [ObjectID: Inquiry] = exchange(&inquiries, with: [:])
+        var actions: [StoreAction] = []
+        var questions: [(WitnessMessage, to: ObjectID)] = []
+        for node in silent.sorted() {
+            let found = leases.expire(
+                on: node, lastHeard: dispatcher.lastHeard(node), inquiry: earlier[node], store, at: now, time: time)
             if let next = found.next { checkNodesAt = min(checkNodesAt ?? next, next) }
-            return found.actions
+            actions += found.actions
+            guard !found.witnesses.isEmpty else { continue }
+            if let open = earlier[node], now - open.sentAt < Inquiry.interval {
+                inquiries[node] = open
+            } else {
+                inquiries[node] = Inquiry(sentAt: now)
+                questions += found.witnesses.sorted().map { (.inquiry(about: node, sentAt: now), to: $0) }
+            }
         }
+        return (actions, questions)
     }
 
     private func managerStatus(of node: Node, _ view: ClusterView, isDead: Bool) -> ManagerStatus? {

@@ -24,6 +24,9 @@ struct ManagerMachine: Sendable {
     var migration = MigrationSchedule()
     var routes = RouteTracker()
     var leases: LeaseLedger
+    var fences = FenceKeeper()
+    /// By silent node that has a fenced task.
+    var inquiries: [ObjectID: Inquiry] = [:]
     var authors = ChangeAuthorPacker()
     var pipeline: Pipeline
     var statuses: [ObjectID: TaskStatus] = [:]
@@ -213,6 +216,7 @@ struct ManagerMachine: Sendable {
         (needsPlan, revisitAt) = (false, latestTime + Self.planRetry)
         routes.writeRefused(write.transaction)
         migration = MigrationSchedule()
+        fences = FenceKeeper()
         nodesToCheck = .all
     }
 

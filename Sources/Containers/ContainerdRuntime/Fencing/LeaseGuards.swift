@@ -3,6 +3,7 @@ import Dispatch
 import Glibc
 import HostSystem
 package import SwarmCore
+import SwarmModel
 
 /// The daemon's side of ``LeaseGuard``: it writes the leases, and starts a guard wherever there is none.
 struct LeaseGuards {
@@ -36,6 +37,18 @@ struct LeaseGuards {
         }
     }
 
+    /// The lease's guard, if there is one, only waits for the process to exit from now on.
+    static func release(_ path: String) throws(SwarmError) {
+        guard let file = SharedDescriptor(unsafe open(path, O_WRONLY | O_CLOEXEC)) else {
+            if errno == ENOENT { return }
+            throw SwarmError(.unavailable, "cannot open the lease \(path): \(SystemError(errno))")
+        }
+        var end: Int64 = Lease.never.nanoseconds
+        guard unsafe pwrite(file.number, &end, 8, 0) == 8 else {
+            throw SwarmError(.unavailable, "cannot write the lease \(path): \(SystemError(errno))")
+        }
+    }
+
     private static func startGuard(of process: ContainerProcess, lease: SharedDescriptor) throws(SwarmError) {
         guard let handle = SharedDescriptor(clinux_pidfd_open(Int32(clamping: process.pid))), process.isAlive else {
             throw SwarmError(.unavailable, "cannot open the container's process for its guard")
@@ -66,6 +79,10 @@ extension ContainerdRuntimeService {
     package func fence(_ containerID: String, term: Range<Instant>?) throws(SwarmError) -> Bool {
         // Its start reports why.
         if case .unstartable = table[containerID].state { return true }
+        if term?.upperBound == Lease.never {
+            try LeaseGuards.release(leasePath(of: containerID))
+            return true
+        }
         let known = ContainerProcess(pid: table[containerID].pid ?? 0, containerID: containerID)
         guard let process = known.isAlive ? known : runc.process(of: containerID) else {
             throw SwarmError(.notFound, "the container has no process to guard")

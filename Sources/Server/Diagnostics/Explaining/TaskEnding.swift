@@ -61,6 +61,9 @@ enum TaskEnding: Hashable {
             }
             return "by preemption, to make room for \(name ?? "a task") with a higher priority"
         }
+        if task.status.reason == .fenced, let fence = task.activeFence {
+            return "by fencing, because its node was out of reach, and \(fence.storage) has one writer at a time"
+        }
         if task.status.reason == .fenced { return "by fencing, because its node did not renew its lease" }
         if task.isAbandoned == true { return "because its node went down" }
         if task.status.state == .orphaned { return "because its node was lost (\(task.status.message ?? "orphaned"))" }

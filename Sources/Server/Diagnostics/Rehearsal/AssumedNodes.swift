@@ -61,7 +61,11 @@ struct AssumedNodes {
     /// Ends the fenced tasks of a node that does not return.
     static func expiredLeases(on node: ObjectID, in store: ObjectStore, at now: Timestamp) -> [StoreAction] {
         let start: Instant = Instant(nanoseconds: 0)
-        return LeaseLedger(at: start).expire(on: node, lastHeard: nil, store, at: start + endlessSilence, time: now)
+        let end: Instant = start + endlessSilence
+        var quiet: [ObjectID: Duration] = [:]
+        store.nodes.forEach { if $0.status.state == "ready" { quiet[$0.id] = endlessSilence } }
+        let inquiry = Inquiry(sentAt: end, quiet: quiet)
+        return LeaseLedger(at: start).expire(on: node, lastHeard: nil, inquiry: inquiry, store, at: end, time: now)
             .actions
     }
 

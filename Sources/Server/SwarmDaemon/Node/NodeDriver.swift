@@ -425,7 +425,7 @@ extension PeerMessage {
     var needsManager: Bool {
         switch self {
         case .raft, .toAgent, .relayToLeader, .relayToAgent, .request, .answer, .refused: true
-        case .toManager, .ask: false
+        case .toManager, .ask, .witness: false
         case .withFields(let message, _): message.needsManager
         }
     }
