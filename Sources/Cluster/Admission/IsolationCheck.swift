@@ -19,9 +19,11 @@ struct IsolationCheck {
         for reference in container.secrets ?? [] {
             guard let secret = store.secrets[reference.secretID]?.spec else { continue }
             // A stored source has all the variables of its stack, so no pattern in a policy shares it.
-            if secret.labels?[StackLabel.source] == nil, mayUse(.secret, secret.name, secret.labels) { continue }
+            // The same holds for the persisted file of a removed service.
+            let isPrivate = [StackLabel.source, PersistOption.serviceLabel].contains { secret.labels?[$0] != nil }
+            if !isPrivate, mayUse(.secret, secret.name, secret.labels) { continue }
             var violation: Violation = rule.refusal(.secret, reference.secretName)
-            if secret.labels?[StackLabel.source] != nil { violation.remedy = "use another secret" }
+            if isPrivate { violation.remedy = "use another secret" }
             found.append(violation)
         }
         for reference in container.configs ?? [] {

@@ -2,6 +2,8 @@
 package enum PersistOption {
     /// The kind of resource that holds a saved file.
     package static let kind: String = "persisted-file"
+    /// On a saved file, and on the secret that keeps it after the service's removal: the name of the service.
+    package static let serviceLabel = "com.swarmd.persisted.service"
 
     static func problems(of spec: ServiceSpec) -> [String] {
         guard spec.options.persistFile != nil, let setting = spec.isJob ? "a job" : spec.settingForSeveralTasks else {

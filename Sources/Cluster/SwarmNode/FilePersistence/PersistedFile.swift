@@ -12,6 +12,9 @@ package struct PersistedFile: ResourcePayload, Equatable {
         .resourceExhausted, "the file is larger than \(maximumBytes >> 10) KiB; keep it on a shared volume instead")
     package static let notRegular: SwarmError = SwarmError(.invalidArgument, "the path is not a regular file")
 
+    /// On a secret that holds the file: its mode in octal, its user and its group, as in `600:0:0`.
+    private static let accessLabel = ServiceOptionTable.prefix + "persisted.access"
+
     /// Base64.
     private var content: String
     private var mode: UInt32
@@ -33,6 +36,22 @@ package struct PersistedFile: ResourcePayload, Equatable {
         guard bytes.count == entry.sizeBytes else { throw SwarmError(.internal, "the file's archive is incomplete") }
         self.init(content: bytes, mode: entry.mode, uid: UInt32(clamping: entry.uid), gid: UInt32(clamping: entry.gid))
         try validate()
+    }
+
+    init(_ secret: SecretSpec) throws(SwarmError) {
+        let parts = secret.labels?[Self.accessLabel]?.split(separator: ":") ?? []
+        guard parts.count == 3, let mode = UInt32(parts[0], radix: 8), let uid = UInt32(parts[1]),
+            let gid = UInt32(parts[2]), let data = secret.data, let content = Base64.decode(Array(data.utf8))
+        else {
+            throw SwarmError(
+                .failedPrecondition,
+                "secret \(secret.name) lacks a label like \(Self.accessLabel)=600:0:0. Add it, or remove the secret")
+        }
+        self.init(content: content, mode: mode, uid: uid, gid: gid)
+    }
+
+    func secretSpec(named name: String) -> SecretSpec {
+        SecretSpec(name: name, labels: [Self.accessLabel: "\(String(mode, radix: 8)):\(uid):\(gid)"], data: content)
     }
 
     /// A tar archive that restores the file at the absolute `path` when it is extracted at `/`.

@@ -26,6 +26,25 @@ private struct Swarm {
         apply(.create(.task(task)))
     }
 
+    /// Takes the leader's steps until none is left.
+    mutating func settle() {
+        for _ in 1...4 {
+            for request in rules.upkeep {
+                switch request {
+                case .resource(.remove(_, let id)): apply(.remove(.resource, id))
+                case .removeSecret(let id): apply(.remove(.secret, id))
+                case .createSecret(let spec):
+                    var secret = Secret(id: "secret")
+                    secret.spec = spec
+                    #expect(throws: Never.self) { try spec.validate() }
+                    apply(.create(.secret(secret)))
+                default: Issue.record("unexpected \(request)")
+                }
+            }
+        }
+        #expect(rules.upkeep.isEmpty)
+    }
+
     /// Returns whether the store changed.
     mutating func save(_ text: String, _ task: String, on node: String) throws -> Bool {
         switch try rules.change(saving: file(text), ofTask: task, on: node) {
@@ -78,21 +97,43 @@ struct PersistedFileRulesTests {
         #expect(try swarm.save("two", "t1", on: "a"))
     }
 
-    @Test func `a file is unused once its service or the label is gone`() throws {
+    @Test func `a file is discarded once neither spec has the label`() throws {
         var swarm = Swarm()
-        for name in ["kept", "removed", "unlabelled"] {
-            swarm.addTask("task-\(name)", of: name, on: "a")
-            #expect(try swarm.save("key", "task-\(name)", on: "a"))
+        swarm.addTask("task", on: "a")
+        #expect(try swarm.save("key", "task", on: "a"))
+        for isKept in [true, false] {
+            var service = try #require(swarm.store.services["edge"])
+            service.previousSpec = service.spec
+            service.spec.labels = [:]
+            swarm.apply(.update(.service(service)))
+            swarm.settle()
+            #expect(swarm.store.resources(ofKind: PersistedFile.kind).isEmpty != isKept)
         }
-        swarm.apply(.remove(.service, "removed"))
-        var service = try #require(swarm.store.services["unlabelled"])
-        (service.previousSpec, service.spec.labels) = (service.spec, [:])
-        swarm.apply(.update(.service(service)))
-        #expect(swarm.rules.unusedFiles == ["file-removed"], "a rollback would need the file")
-        service = try #require(swarm.store.services["unlabelled"])
-        service.previousSpec = service.spec
-        swarm.apply(.update(.service(service)))
-        #expect(swarm.rules.unusedFiles == ["file-removed", "file-unlabelled"])
-        #expect(try !swarm.save("late", "task-unlabelled", on: "a"))
+        #expect(try !swarm.save("late", "task", on: "a"))
+    }
+
+    @Test(arguments: [false, true])
+    func `a file outlives its service, for the next one of that name and stack`(hasStopped: Bool) throws {
+        var swarm = Swarm()
+        swarm.addTask("old", on: "a")
+        #expect(try swarm.save("key", "old", on: "a"))
+        swarm.apply(.remove(.service, "edge"))
+        swarm.settle()
+        #expect(try swarm.save("last words", "old", on: "a"))
+        if hasStopped { swarm.apply(.remove(.task, "old")) }
+        swarm.settle()
+        #expect(swarm.store.secrets.count == (hasStopped ? 1 : 0))
+        for (id, stack) in [("foreign", "other"), ("next", nil)] {
+            var spec = ServiceSpec(name: "edge", labels: Swarm.labels)
+            spec.labels?[StackLabel.namespace] = stack
+            swarm.apply(.create(.service(Service(id: id, spec: spec))))
+            swarm.addTask(id, of: id, on: "a")
+            #expect(try swarm.rules.file(forTask: id, on: "a") == (stack == nil ? file("last words") : nil))
+            if stack != nil { swarm.apply(.remove(.service, id)) }
+        }
+        #expect(try swarm.save("new", "next", on: "a"))
+        swarm.settle()
+        #expect(swarm.store.secrets.count == 0)
+        #expect(swarm.store.resources(ofKind: PersistedFile.kind).map(\.spec.name) == ["next"])
     }
 }

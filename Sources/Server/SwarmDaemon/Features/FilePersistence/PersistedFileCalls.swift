@@ -36,11 +36,10 @@ struct PersistedFileCalls {
     }
 
     /// Does nothing except on the leader.
-    func removeUnusedFiles() async throws(SwarmError) {
-        guard view.isLeader, !PersistedFileRules(view.store).unusedFiles.isEmpty else { return }
-        for id in PersistedFileRules(try await view.read()).unusedFiles {
-            try await submit(.remove(kind: PersistedFile.kind, id: id))
-        }
+    func keepFiles() async throws(SwarmError) {
+        guard view.isLeader, !PersistedFileRules(view.store).upkeep.isEmpty else { return }
+        // A file stays where it is if its step is refused, and must not hold up the others.
+        for request in PersistedFileRules(try await view.read()).upkeep { try? await view.write(request) }
     }
 
     private func send(_ query: Query) async throws(SwarmError) -> Response {

@@ -53,7 +53,7 @@ final class PersistedFiles {
                 }
             }
             // The next poll retries after a failure.
-            try? await calls.removeUnusedFiles()
+            try? await calls.keepFiles()
         }
     }
 
