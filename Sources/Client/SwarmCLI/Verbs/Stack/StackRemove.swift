@@ -61,7 +61,12 @@ private struct StackRemoval {
             let unstopped: [String] = try await untilEnded(Set(round.compactMap { ids[$0] }))
             for line in unstopped where !complaints.contains(line) { complaints.append(line) }
         }
+        let kept = snapshot.revisions.last.map { StackSecrets.irreplaceable(in: $0.revision) } ?? []
         for secret in secrets.sorted(by: { $0.spec.name < $1.spec.name }) {
+            guard !kept.contains(secret.spec.name) else {
+                console.print("Keeping secret \(secret.spec.name) for the stack's data; 'secret rm' removes it")
+                continue
+            }
             let isSource = secret.spec.labels?[StackLabel.source] != nil
             complaints += await remove("secret", secret.id, secret.spec.name, quietly: isSource)
         }
@@ -94,8 +99,7 @@ private struct StackRemoval {
         return complaints.sorted()
     }
 
-    private func remove(_ kind: String, _ id: String, _ name: String, quietly: Bool = false) async -> [String]
-    {
+    private func remove(_ kind: String, _ id: String, _ name: String, quietly: Bool = false) async -> [String] {
         if !quietly {
             console.print("Removing \(kind) \(name)")
             console.flush()
