@@ -147,6 +147,24 @@ package struct ResticRepository: Sendable {
         return list.elements.compactMap(ResticSnapshot.init)
     }
 
+    /// Adds the sizes of the dumps that the listing lacks.
+    func measuringDumps(in listing: [ResticSnapshot]) async throws(SwarmError) -> [ResticSnapshot] {
+        var all = listing
+        let volumes = Set(all.filter { $0.isDump && $0.dumpBytes == nil }.compactMap(\.volume))
+        guard !volumes.isEmpty else { return all }
+        let filters = volumes.sorted().map {
+            "--tag=" + (ResticSnapshot.dumpTags + [ResticSnapshot.tag("volume", $0)]).joined(separator: ",")
+        }
+        let search = ResticRun(self, ["find", "--json", "--no-lock"] + filters + [ResticSnapshot.dumpName])
+        var sizes: [String: Int64] = [:]
+        for hit in try await run(search)?.elements ?? [] {
+            guard let id = hit["snapshot"]?.text else { continue }
+            sizes[id] = hit["matches"]?.elements.compactMap { $0["size"]?.integer }.max()
+        }
+        for index in all.indices { all[index].dumpBytes = all[index].dumpBytes ?? sizes[all[index].id] }
+        return all
+    }
+
     private func backup(_ rest: [String], host: String, tags: [String], _ progress: @escaping Progress) -> ResticRun {
         var command = ResticRun(self, ["backup", "--json", "--host=" + host] + tags.map { "--tag=" + $0 } + rest)
         (command.activity, command.progress) = ("uploading", progress)

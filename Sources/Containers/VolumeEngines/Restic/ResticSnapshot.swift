@@ -18,6 +18,8 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
     package var host: String
     package var tags: [String]
     package var isPinned: Bool?
+    /// The size of a dump. A listing has it from restic 0.17 on.
+    var dumpBytes: Int64?
 
     package init(id: String, time: Timestamp, host: String, tags: [String]) {
         (self.id, self.time, self.host, self.tags) = (id, time, host, tags)
@@ -30,6 +32,7 @@ package struct ResticSnapshot: Sendable, Equatable, Codable {
         self.init(
             id: id, time: time, host: json["hostname"]?.text ?? "",
             tags: (json["tags"]?.elements ?? []).compactMap(\.text))
+        if isDump { dumpBytes = json["summary"]?["total_bytes_processed"]?.integer }
     }
 
     package var volume: String? { value("volume") }

@@ -55,11 +55,25 @@ package struct RetentionRule: Sendable {
                 kept.formUnion(list.filter { periods.insert($0.number(of: period)).inserted }.prefix(count).map(\.id))
             }
         }
+        kept.formUnion(Self.dumpsBeforeShrinking(among: counted))
         // A marker goes only after the snapshot that it rejects, because a removal can be interrupted.
         let ids: Set<String> = Set(all.map(\.id))
         return own.filter { snapshot in
             snapshot.rejects.map { !ids.contains($0) } ?? (members.contains(snapshot.id) && !kept.contains(snapshot.id))
         }
+    }
+
+    /// A dump that is a tenth of an earlier one may have failed unnoticed, so the last larger one stays with it.
+    private static func dumpsBeforeShrinking(among newestFirst: [ResticSnapshot]) -> [String] {
+        var smallest = Int64.max
+        var ids: [String] = []
+        for snapshot in newestFirst {
+            guard let bytes = snapshot.dumpBytes else { continue }
+            let isLarger = bytes / 10 >= smallest
+            if isLarger { ids.append(snapshot.id) }
+            smallest = isLarger ? bytes : min(smallest, bytes)
+        }
+        return ids
     }
 }
 

@@ -73,7 +73,10 @@ package struct SnapshotKeeper: Sendable {
     private func choose(
         among lists: [[String]], _ filter: ([ResticSnapshot]) -> [ResticSnapshot]
     ) async throws(SwarmError) -> [String] {
-        filter(try await repository.listing(lists + [[ResticSnapshot.pinTag]])).prefix(Self.maximumForgotten).map(\.id)
+        let all = try await repository.listing(lists + [[ResticSnapshot.pinTag]])
+        var chosen = filter(all)
+        if chosen.contains(where: \.isDump) { chosen = filter(try await repository.measuringDumps(in: all)) }
+        return chosen.prefix(Self.maximumForgotten).map(\.id)
     }
 
     private func removal(of ids: [String], prunes: Bool) -> ResticRun? {

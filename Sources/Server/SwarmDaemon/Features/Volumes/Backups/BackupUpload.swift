@@ -3,6 +3,7 @@ import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
+import Synchronization
 import VolumeEngines
 
 /// Makes one backup's snapshots, and then applies its retention.
@@ -42,15 +43,9 @@ struct BackupUpload: Sendable {
         for source in sources {
             let containers: [ContainerInfo] = try await runtime.containers()
             guard let task = Self.task(of: settings.service, with: source.name, among: containers) else { continue }
-            result.snapshots[source.name] = try await repository.backUp(
-                file: repository.dumpPath(of: source.name), host: job.swarmID,
-                tags: tags(source, bytes: nil) + order, progress: progress
-            ) { input throws(SwarmError) in
-                let ending: CommandResult = try await runtime.streamCommand(["/bin/sh", "-c", command], in: task.id) {
-                    bytes throws(SwarmError) in try await input.write(bytes)
-                }
-                if let error = Self.failure(ending, in: task.name, hasOutput: await input.count > 0) { throw error }
-            }
+            result.snapshots[source.name] = try await save(
+                ShellCommand(command), in: task, as: repository.dumpPath(of: source.name),
+                tags: tags(source, bytes: nil) + order, runtime)
         }
         let skipped: [String] = sources.map(\.name).filter { result.snapshots[$0] == nil }
         let absence: String = "no running task of the command's service has " + skipped.joined(separator: ", ")
@@ -61,6 +56,31 @@ struct BackupUpload: Sendable {
             .compactMap(\.self)
         result.warning = warnings.isEmpty ? nil : warnings.joined(separator: "; ")
         return result
+    }
+
+    private func save(
+        _ command: ShellCommand, in task: ContainerInfo, as file: String, tags: [String],
+        _ runtime: ContainerdRuntimeService
+    ) async throws(SwarmError) -> VolumeStepResult.Snapshot {
+        let content = Mutex(DumpContent())
+        let repetition = Mutex<ShellCommand?>(nil)
+        do throws(SwarmError) {
+            return try await repository.backUp(file: file, host: job.swarmID, tags: tags, progress: progress) {
+                input throws(SwarmError) in
+                var ending = try await runtime.streamCommand(command.arguments, in: task.id) {
+                    bytes throws(SwarmError) in
+                    content.withLock { $0.append(bytes) }
+                    try await input.write(bytes)
+                }
+                repetition.withLock { $0 = command.repetition(after: ending.exitCode) }
+                if command.succeeded(status: ending.exitCode) { ending.exitCode = 0 }
+                let hasOutput = content.withLock { !$0.isEmpty }
+                if let error = Self.failure(ending, in: task.name, hasOutput: hasOutput) { throw error }
+            }
+        } catch {
+            guard let plain = repetition.withLock({ $0 }) else { throw error }
+            return try await save(plain, in: task, as: file, tags: tags, runtime)
+        }
     }
 
     /// Only the service's own task will do: the right to run the command was checked for that service.
@@ -75,7 +95,7 @@ struct BackupUpload: Sendable {
     static func failure(_ ending: CommandResult, in task: String, hasOutput: Bool) -> SwarmError? {
         guard ending.exitCode != 0 || !hasOutput else { return nil }
         let fault: String =
-            ending.exitCode == 0 ? "wrote nothing to its standard output" : "exited with status \(ending.exitCode)"
+            ending.exitCode == 0 ? "wrote no data to its standard output" : "exited with status \(ending.exitCode)"
         return SwarmError(
             .failedPrecondition, "the backup command in \(task) \(fault), so nothing was saved",
             underlying: QuotedOutput(ending.output))

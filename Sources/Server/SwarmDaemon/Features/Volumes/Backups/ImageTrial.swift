@@ -83,7 +83,7 @@ struct ImageTrial: Sendable {
                 settings.command != nil ? .command : info.health != .none ? .health : probe != nil ? .readiness : .start
             let attempt: Attempt
             switch check {
-            case .command: attempt = await run(settings.command ?? "", in: id, until: deadline)
+            case .command: attempt = await run(ShellCommand(settings.command ?? ""), in: id, until: deadline)
             case .health where info.health == .healthy: attempt = .passed
             case .health:
                 attempt =
@@ -108,11 +108,14 @@ struct ImageTrial: Sendable {
         }
     }
 
-    private func run(_ command: String, in id: String, until deadline: ContinuousClock.Instant) async -> Attempt {
+    private func run(_ command: ShellCommand, in id: String, until deadline: ContinuousClock.Instant) async -> Attempt {
         guard .now < deadline else { return .unfinished }
-        switch await runtime.runCheck(["/bin/sh", "-c", command], in: id, timeout: deadline - .now) {
-        case .exited(let result) where result.exitCode == 0: return .passed
+        switch await runtime.runCheck(command.arguments, in: id, timeout: deadline - .now) {
+        case .exited(let result) where command.succeeded(status: result.exitCode): return .passed
         case .exited(let result):
+            if let plain = command.repetition(after: result.exitCode) {
+                return await run(plain, in: id, until: deadline)
+            }
             return .failed("the command exited with status \(result.exitCode)", output: result.output)
         case .cannotStart(let reason), .unknown(let reason): return .failed("the command could not run", output: reason)
         case .timedOut: return .unfinished
