@@ -230,6 +230,16 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var restoreID: String?
     /// The time of that restore; nil if an earlier release made it.
     package var restoredAt: Timestamp?
+    /// Nil unless the last restore was made without `--force`.
+    package var takeover: Takeover?
+
+    /// What a restored swarm does about the backup's nodes that have not come over.
+    package enum Takeover: String, Sendable, Codable {
+        /// It takes those that have no other leader.
+        case pending
+        /// It leaves them alone, because their swarm still works.
+        case declined
+    }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -259,7 +269,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
             rootCertificates = "RootCertificates", rootRotation = "RootRotation", rootEpoch = "RootEpoch",
             lastForcedRotation = "LastForcedRotation", gossipKeys = "GossipKeys",
             gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss",
-            restoreID = "RestoreID", restoredAt = "RestoredAt"
+            restoreID = "RestoreID", restoredAt = "RestoredAt", takeover = "Takeover"
     }
 
     package var uniqueName: String? { spec.name }

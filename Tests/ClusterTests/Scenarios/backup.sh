@@ -76,11 +76,12 @@ late() {
   has_tasks 1 late 1
 }
 eventually 30 "a service that the backups lack" late
+restore() { on "$1" swarm restore "$2" --advertise-addr "198.18.0.1$1" "${passphrase[@]}" "${@:3}"; }
+refused "still working.*--force" restore 4 "$work/confirmed"
 cluster kill 1
 cluster kill 2
 
 echo "== bad files change nothing"
-restore() { on "$1" swarm restore "$2" --advertise-addr "198.18.0.1$1" "${passphrase[@]}" "${@:3}"; }
 head -c -1 "$work/confirmed" >"$work/truncated"
 python3 -c 'import sys; b = bytearray(sys.stdin.buffer.read()); b[999] ^= 1; sys.stdout.buffer.write(b)' \
   <"$work/confirmed" >"$work/flipped"

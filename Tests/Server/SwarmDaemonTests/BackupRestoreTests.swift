@@ -6,6 +6,7 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 import Testing
+import Transport
 
 @testable import SwarmDaemon
 
@@ -16,9 +17,11 @@ import Testing
     }
 
     @discardableResult
-    private func restore(_ backup: BackupFile, on host: MemoryCluster.Host) async throws -> SwarmRestore.Report {
+    private func restore(
+        _ backup: BackupFile, on host: MemoryCluster.Host, isForced: Bool = false
+    ) async throws -> SwarmRestore.Report {
         try await host.node.backups.restore(
-            backup, SwarmInitialization(listenAddress: "0.0.0.0:2377", advertiseAddress: ""))
+            backup, SwarmInitialization(listenAddress: "0.0.0.0:2377", advertiseAddress: ""), isForced: isForced)
     }
 
     private func gossipKeys(of host: MemoryCluster.Host) -> [String]? {
@@ -29,6 +32,41 @@ import Testing
 
     private func isReady(_ host: MemoryCluster.Host, at manager: MemoryCluster.Host) -> Bool {
         manager.node.driver.store.nodes[host.state.nodeID]?.status.state == "ready"
+    }
+
+    @Test(arguments: [false, true])
+    func `only a forced restore takes over a working swarm`(isEarlierRelease: Bool) async throws {
+        try await MemoryCluster.with(managers: 1, workers: 1, spare: 1) { cluster in
+            let (old, worker, new) = (cluster.hosts[0], cluster.hosts[1], cluster.hosts[2])
+            for (host, listener) in cluster.network.listeners where isEarlierRelease {
+                cluster.network.listeners[host]?.answer = { call, principal, address in
+                    let name = call.name == LeaderReport.call.name ? "unknown" : call.name
+                    return await listener.answer(PeerCall(name: name, body: call.body), principal, address)
+                }
+            }
+            let file = try await backup(of: old)
+            let refusal = await #expect(throws: SwarmError.self) { try await restore(file, on: new) }
+            #expect(refusal?.description.contains("--force") == true)
+            #expect(new.state.state == .inactive && !new.storage.exists(""))
+            try await restore(file, on: new, isForced: true)
+            try await cluster.eventually("both have come over") { isReady(old, at: new) && isReady(worker, at: new) }
+        }
+    }
+
+    @Test func `a restore that reaches the working swarm only later leaves it alone for good`() async throws {
+        try await MemoryCluster.with(managers: 1, workers: 1, spare: 1) { cluster in
+            let (old, worker, new) = (cluster.hosts[0], cluster.hosts[1], cluster.hosts[2])
+            let (file, listeners) = (try await backup(of: old), cluster.network.listeners)
+            cluster.network.listeners = [:]
+            try await restore(file, on: new)
+            cluster.network.listeners.merge(listeners) { own, _ in own }
+            try await cluster.eventually("it gives up") { new.node.driver.store.cluster?.takeover == .declined }
+            await old.stop()
+            _ = await cluster.clock.sleep(for: .seconds(30))
+            #expect(worker.node.driver.epoch == 0)
+            try await old.start()
+            #expect(try await old.node.driver.read().cluster?.restoreID == nil)
+        }
     }
 
     @Test func `a worker reattaches although the gossip key changed after the backup`() async throws {

@@ -25,7 +25,8 @@ package struct RestoredSwarm: Sendable {
 
     /// Prepares `backup`, which was taken at `takenAt` in that epoch and term, for `manager` to lead alone.
     package init(
-        _ backup: ObjectStore, epoch: UInt64, term: Term, takenAt: Timestamp, manager: Node, at now: Timestamp
+        _ backup: ObjectStore, epoch: UInt64, term: Term, takenAt: Timestamp, manager: Node, at now: Timestamp,
+        isForced: Bool = false
     ) throws(SwarmError) {
         guard var cluster = backup.cluster else {
             throw SwarmError(.invalidArgument, "the backup contains no swarm")
@@ -42,6 +43,7 @@ package struct RestoredSwarm: Sendable {
         cluster.rootEpoch = max((cluster.rootEpoch ?? 0) + Self.epochMargin, milliseconds)
 
         (cluster.restoreID, cluster.restoredAt) = (String(manager.id.prefix(8)), now)
+        cluster.takeover = isForced ? nil : .pending
         var actions: [StoreAction] = [.update(.cluster(cluster)), .create(.node(manager))]
         for var node in backup.nodes.sorted {
             (node.spec.role, node.managerStatus) = ("worker", nil)

@@ -22,6 +22,9 @@ struct DirectClient {
         _ call: PeerCall, to route: PeerRoute, needsManager: Bool, timeout: Duration?
     ) async throws(SwarmError) -> [UInt8] {
         guard let links = driver.session?.links else { throw SwarmError(.unavailable, SwarmText.notMember) }
+        guard driver.mayContact(route.nodeID) else {
+            throw SwarmError(.unavailable, "node \(route.nodeID) has not reattached since the swarm was restored")
+        }
         return try await links.call(call, to: route, needsManager: needsManager, timeout: timeout)
     }
 

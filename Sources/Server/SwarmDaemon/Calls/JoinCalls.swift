@@ -17,6 +17,7 @@ enum JoinCalls {
         }
         calls.on(ClusterCall.reenrol) { request, _ throws(SwarmError) in try await enrolment.reenrol(request) }
         calls.on(ClusterCall.managers) { request, _ throws(SwarmError) in try await enrolment.managers(request) }
+        calls.on(LeaderReport.call) { request, _ throws(SwarmError) in try await enrolment.leaderReport(request) }
         calls.on(ClusterCall.renew) { asked, caller throws(SwarmError) in
             let request = try X509Request.received(ClusterCall.bytes(ofBase64: asked.request))
             return try await issuer.issue(request, to: caller.node.id, by: caller.cluster, role: caller.node.spec.role)

@@ -115,6 +115,12 @@ final class Enrolment {
         return ManagerClient(driver: driver).routes().flatMap(\.addresses)
     }
 
+    /// For a machine that restores a backup of this swarm.
+    func leaderReport(_ asked: ReenrolmentRequest) async throws(SwarmError) -> LeaderReport {
+        _ = try verify(asked)
+        return try await LeaderReport(driver)
+    }
+
     func reenrol(_ asked: ReenrolmentRequest) async throws(SwarmError) -> RenewalGrant {
         let (principal, request) = try verify(asked)
         let store = try await driver.read()

@@ -60,8 +60,14 @@ struct ReenrolmentClient {
     ) async throws(SwarmError) -> ReenrolmentRequest {
         let challenge: [UInt8] = try await ClusterCall.challenge.send(
             (), to: address, over: context.ports.peers, timeout: SwarmSession.callTimeout, trust: trust)
+        return try ReenrolmentRequest(of: identity, newKey: newKey, challenge: challenge)
+    }
+}
+
+extension ReenrolmentRequest {
+    init(of identity: NodeIdentity, newKey: P256PrivateKey, challenge: [UInt8]) throws(SwarmError) {
         let proof: Reenrolment = try Reenrolment(of: identity, newKey: newKey, challenge: challenge)
-        return ReenrolmentRequest(
+        self.init(
             challenge: Base64.string(challenge), chain: proof.chain.map { Base64.string($0) },
             request: Base64.string(proof.request), proof: Base64.string(proof.proof))
     }

@@ -29,6 +29,8 @@ final class SwarmSession {
     let agentState: AgentStateStore
     let links: any PeerLinks
     var managerBackoff: ManagerBackoff = ManagerBackoff()
+    var takeover = RestoreTakeover()
+    let openedAt: Instant
     private let context: NodeContext
     private let files: CredentialFiles
     /// False while `swarm init` runs. A record on disk would make a restart resume a swarm without keys or objects.
@@ -41,6 +43,7 @@ final class SwarmSession {
         (record, identity, unlockKey) = (credentials.record, credentials.identity, credentials.unlockKey)
         (self.log, self.damage, self.agentState, self.links, self.context) = (log, damage, agentState, links, context)
         (files, isSaved) = (CredentialFiles(context), context.paths.hasRecord)
+        openedAt = context.clock.now()
     }
 
     var credentials: SwarmCredentials { SwarmCredentials(record: record, identity: identity, unlockKey: unlockKey) }

@@ -48,17 +48,19 @@ enum SwarmBackup {
     }
 
     static let restore = Command(
-        "restore", "Restore a backup on this node, and take over every node of that swarm", usage: "[OPTIONS] FILE",
-        arguments: .exactly(1),
+        "restore", "Restore a backup on this node, and take over the nodes that have no leader",
+        usage: "[OPTIONS] FILE", arguments: .exactly(1),
         flags: [
             passphraseFlag, SwarmVerbs.listenFlag, SwarmVerbs.advertiseFlag, SwarmVerbs.dataPathFlag,
             SwarmVerbs.availabilityFlag,
+            Flag("force", .bool, "Take over a swarm that still works, and discard its changes since the backup"),
         ]
     ) { invocation in
         let (path, flags) = (invocation.arguments[0], invocation.flags)
         let query: Query = [
             "listenAddr": AddressArgument.listening(flags), "advertiseAddr": flags.text("advertise-addr") ?? "",
             "dataPathAddr": flags.text("data-path-addr") ?? "", "availability": try SwarmVerbs.availability(flags),
+            "force": invocation.isOn("force") ? "1" : "0",
         ]
         let passphrase = try passphrase(invocation)
         guard LocalFile.isFolder(path) != true else {

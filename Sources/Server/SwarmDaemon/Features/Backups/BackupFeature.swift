@@ -35,6 +35,7 @@ struct BackupFeature: DaemonFeature {
     let backups: Backups
     private let scheduled: ScheduledBackups
     private let uploads: SwarmBackupUploads
+    private let takeover: TakeoverSearch
 
     nonisolated static func validate(_ configuration: DaemonConfiguration) throws(SwarmError) {
         try configuration.backups.validate()
@@ -44,7 +45,10 @@ struct BackupFeature: DaemonFeature {
         backups = Backups(node.context, node.driver, node.lifecycle)
         scheduled = ScheduledBackups(node.context.configuration.backups, backups, node.context)
         uploads = SwarmBackupUploads(node.context.configuration.backups, backups, node)
+        takeover = TakeoverSearch(node.context, node.driver)
     }
+
+    func tick() { takeover.tick() }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
         BackupRoutes(backups, scheduled, uploads).add(to: &router)

@@ -1,5 +1,6 @@
 import APITypes
 import ClusterSecurity
+import DockerAPI
 import EngineHTTP
 import FoundationEssentials
 import NIOCore
@@ -61,7 +62,7 @@ final class BackupRoutes: Sendable {
             advertiseAddress: request.value("advertiseAddr") ?? "")
         node.dataPathAddress = request.value("dataPathAddr") ?? ""
         node.availability = request.value("availability") ?? ""
-        return try .report(await backups.restore(backup, node))
+        return try .report(await backups.restore(backup, node, isForced: request.flag("force")))
     }
 
     private static func passphrase(of request: Request) throws(SwarmError) -> Passphrase {

@@ -39,17 +39,44 @@ struct Backups {
     }
 
     /// Of `request`, only the addresses and the availability are used.
-    func restore(_ backup: BackupFile, _ request: SwarmInitialization) async throws(SwarmError) -> SwarmRestore.Report {
+    func restore(
+        _ backup: BackupFile, _ request: SwarmInitialization, isForced: Bool = false
+    ) async throws(SwarmError) -> SwarmRestore.Report {
         var request = request
         if request.advertiseAddress.isEmpty { request.advertiseAddress = context.facts.defaultAddress }
         let (facts, machine, now) = (context.facts, context.ports.peers.addresses(), context.clock.timestamp())
         let restore = try await BackupWorker.run { [request] in
-            try SwarmRestore(backup, request, facts: facts, machine: machine, at: now)
+            try SwarmRestore(backup, request, facts: facts, machine: machine, at: now, isForced: isForced)
         }
-        try await lifecycle.restore(restore.credentials, from: restore.snapshot)
+        var credentials = restore.credentials
+        var takeover = RestoreTakeover()
+        // The lifecycle refuses a node that is in a swarm.
+        if !isForced, driver.session == nil {
+            takeover.receive(try await leaderlessNodes(of: restore), in: restore.store)
+            // Gossip must not reach the others either.
+            for (index, peer) in credentials.record.peers.enumerated()
+            where !takeover.mayContact(peer.nodeID, in: restore.store) {
+                credentials.record.peers[index].gossipAddress = ""
+            }
+        }
+        try await lifecycle.restore(credentials, from: restore.snapshot)
+        if driver.session?.takeover.isDeclined == false { driver.session?.takeover = takeover }
         context.logger.notice(
             "swarm restored from a backup",
             metadata: ["cluster.id": "\(backup.manifest.clusterID)", "backup.time": "\(backup.manifest.createdAt)"])
         return restore.report
+    }
+
+    /// Throws if a node of the backup has a working leader.
+    private func leaderlessNodes(of restore: SwarmRestore) async throws(SwarmError) -> LeaderInquiry.Answers {
+        let inquiry = LeaderInquiry(
+            context: context, identity: restore.credentials.identity, epoch: restore.credentials.record.epoch)
+        let answers = await inquiry.ask(Array(restore.addresses.prefix(LeaderInquiry.batchSize)))
+        guard let led = answers.filter({ $0.value != .leaderless }).keys.min() else { return answers }
+        throw SwarmError(
+            .failedPrecondition,
+            "the backup's swarm is still working: node \(restore.store.nodes[led]?.displayName ?? led) has a leader. "
+                + "Nothing was changed. To try the backup, use a machine that cannot reach that swarm. To take over "
+                + "its nodes and discard every change since the backup, add --force")
     }
 }

@@ -34,10 +34,13 @@ struct SwarmRestore: Sendable {
     let credentials: SwarmCredentials
     let snapshot: Snapshot
     let report: Report
+    let store: ObjectStore
+    /// Where the backup's nodes were, managers first.
+    let addresses: [String]
 
     init(
         _ backup: BackupFile, _ request: SwarmInitialization, facts: NodeFacts, machine: MachineAddresses,
-        at now: Timestamp
+        at now: Timestamp, isForced: Bool
     ) throws(SwarmError) {
         let manifest = backup.manifest
         let store = try Self.store(of: backup)
@@ -57,7 +60,9 @@ struct SwarmRestore: Sendable {
         let unlockKey = try cluster.unlockKey.map { text throws(SwarmError) in try UnlockKey(text) }
         let swarm = try RestoredSwarm(
             store, epoch: manifest.epoch, term: manifest.term, takenAt: manifest.createdAt,
-            manager: try Self.node(record, identity, availability: request.availability, facts), at: now)
+            manager: try Self.node(record, identity, availability: request.availability, facts), at: now,
+            isForced: isForced)
+        self.store = swarm.store
 
         (record.epoch, record.rootEpoch) = (swarm.epoch, swarm.store.cluster?.rootEpoch)
         record.sealedGossipKeys = GossipKeys.sealed(cluster.gossipKeys ?? [], with: identity.storageRing(.secret))
@@ -72,6 +77,9 @@ struct SwarmRestore: Sendable {
             image: PackedObjectCodec().encode(swarm.store))
 
         let managers = store.nodes.sorted.filter { $0.spec.role == "manager" }
+        addresses =
+            managers.compactMap { $0.managerStatus?.addr } + manifest.peers.flatMap(\.addresses)
+            + store.nodes.sorted.compactMap(\.status.addr)
         var report = Report(
             nodeID: record.nodeID, clusterID: cluster.id, createdAt: manifest.createdAt,
             formerManagers: managers.map { $0.description.hostname ?? $0.id }.sorted(), unlockKey: cluster.unlockKey)
