@@ -97,7 +97,8 @@ struct ProgressDeadline {
         case .ready where task.status.awaitsStorage: return "is \(error)"
         case .ready where task.partnerID != nil && task.desiredState == .running:
             return "waits for its partner on node \(node)"
-        case .ready where task.desiredState == .ready: return "waits for the previous task to stop"
+        case .ready where task.desiredState == .ready:
+            return "waits for " + (DatabaseWait(of: task, in: store)?.text(for: task) ?? "the previous task to stop")
         case .ready: return "has not been started on node \(node)"
         case .starting, .running:
             if task.status.reason == .notReady {

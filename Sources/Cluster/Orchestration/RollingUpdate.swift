@@ -217,6 +217,7 @@ extension Workspace {
                 revisit(at: now)
                 return nil
             }
+            let startFirst: Bool = startFirst && !handsOverFiles(slot, of: service)
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
             held = replace(slot, of: service, startFirst: startFirst, ports: ports) ?? held

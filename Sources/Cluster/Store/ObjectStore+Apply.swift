@@ -107,6 +107,7 @@ extension ObjectStore {
             if case .task(let task)? = before { old = TaskLinks(task) }
             if case .task(let task)? = after { new = TaskLinks(task) }
             relink(task: old, new)
+            databases.replace(before, with: after)
         case .service(let service):
             var (old, new): (Set<ObjectID>, Set<ObjectID>) = ([], [])
             if case .service(let service)? = before { old = service.referencedNetworkIDs }

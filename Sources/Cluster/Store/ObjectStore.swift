@@ -60,6 +60,9 @@ package struct ObjectStore: Sendable {
     }
     package internal(set) var usage: SwarmUsage { get { fields.usage } _modify { yield &fields.usage } }
     package internal(set) var volumes: VolumeIndex { get { fields.volumes } _modify { yield &fields.volumes } }
+    package internal(set) var databases: DatabaseIndex {
+        get { fields.databases } _modify { yield &fields.databases }
+    }
     package internal(set) var lookups: Lookups { get { fields.lookups } _modify { yield &fields.lookups } }
 
     package init() {}
@@ -156,6 +159,7 @@ package struct ObjectStore: Sendable {
         var wantedTasks: WantedTaskCounts = WantedTaskCounts()
         var usage: SwarmUsage = SwarmUsage()
         var volumes: VolumeIndex = VolumeIndex()
+        var databases = DatabaseIndex()
         var lookups: Lookups = Lookups()
     }
 }

@@ -186,6 +186,7 @@ struct PlacementSwarm {
             if fullNodes.contains(node.id) { return .rejected }
             if let state = images[task.spec.containerSpec?.image ?? ""] { return state == .assigned ? nil : state }
             if task.isStandby || task.volumeWait == .arriving { return .ready }
+            if task.desiredState == .ready, DatabaseWait(of: task, in: store) != nil { return .ready }
         }
         guard task.volumeWait != .arriving else { return nil }
         let isPrepared = task.status.state == .assigned || task.status.state == .ready

@@ -9,6 +9,8 @@ package struct DatabaseCommand {
         case unknown
     }
 
+    /// Each wrapper costs a level of recursion, so only so many words of a command count.
+    private static let maximumWords: Int = 64
     private static let shells: Set<String> = ["sh", "bash", "ash", "dash"]
     /// These run the rest of the line.
     private static let wrappers: Set<String> = [
@@ -22,7 +24,9 @@ package struct DatabaseCommand {
 
     package init(_ words: [String]) { self.words = words }
 
-    package var role: Role { Self.role(of: words[...]) }
+    package var role: Role { Self.role(of: words.prefix(Self.maximumWords)) }
+
+    var isShell: Bool { words.first?.split(separator: "/").last.map { Self.shells.contains(String($0)) } == true }
 
     /// Redis's program has a mode in which it keeps no data.
     package var isSentinel: Bool { allWords.contains("--sentinel") }
@@ -84,7 +88,9 @@ package struct DatabaseCommand {
     /// The words of each simple command in a script, without quotes.
     private static func commands(in script: String) -> [[String]] {
         script.replacing("\\\n", with: " ").split { ";&|()\n".contains($0) }.map { command in
-            command.split(whereSeparator: \.isWhitespace).map { String($0.filter { !"\"'".contains($0) }) }
+            command.split(whereSeparator: \.isWhitespace).prefix(maximumWords).map { word in
+                String(word.filter { !"\"'".contains($0) })
+            }
         }
     }
 }

@@ -54,6 +54,7 @@ extension Workspace {
         if slot.current.count == 1 {
             let overlaps: Bool =
                 !service.spec.options.placementSticky && NodeDrain.allowsOverlap(service, leaving: task)
+                && !handsOverFiles(slot, of: service)
             guard overlaps || !awaitsUnplacedSlot(task, for: .drain, of: service) else { return false }
             var startAfter: Timestamp?
             if task.evictionDeadline != nil, let failed = slot.newest, failed.replacement?.outcome == .failed {

@@ -26,6 +26,8 @@ struct ReplacementRule {
     let isOutdated: Bool
     /// The predecessor must not stop now unless the new task serves.
     let isStopDeferred: Bool
+    /// A database was found after a start-first replacement began. The next attempt is stop-first.
+    let cannotStartFirst: Bool
 
     var step: Step {
         if new.isStopped, new.hasFailed || new.isCurrent && !isMisplaced {
@@ -33,7 +35,7 @@ struct ReplacementRule {
         }
         guard new.isLive else { return .cancel }
         guard let old else { return .complete }
-        if !new.isHeld, isMisplaced || isOutdated || !isWanted(replacing: old) {
+        if !new.isHeld, isMisplaced || isOutdated || cannotStartFirst || !isWanted(replacing: old) {
             // A task that serves is not given up for one that does not. It is replaced in its turn.
             return surelyServes(new) && !surelyServes(old) && !old.isHeld ? .complete : .cancel
         }

@@ -8,9 +8,15 @@ import SwarmModel
 /// A slot has one replacement at a time.
 extension Workspace {
     @discardableResult mutating func startReplacement(
-        _ replacement: TaskReplacement, in key: SlotKey, of service: Service, startAfter: Timestamp? = nil,
+        _ asked: TaskReplacement, in key: SlotKey, of service: Service, startAfter: Timestamp? = nil,
         move: TaskMove? = nil
     ) -> SwarmTask {
+        var replacement: TaskReplacement = asked
+        if asked.order == .startFirst, let old = store.tasks[asked.predecessor],
+            DatabaseHandover(to: service, in: store).place(of: old) != nil
+        {
+            replacement.order = .stopFirst
+        }
         let startsFirst: Bool = replacement.order == .startFirst
         let desired: TaskState = startsFirst && startAfter == nil ? .running : .ready
         var task: SwarmTask = createTask(of: service, in: key, desired: desired, startAfter: startAfter)
@@ -20,6 +26,14 @@ extension Workspace {
         if startsFirst, isRouted, replacement.reason != .update { task.awaitsRouting = true }
         draft.put(.task(task))
         return task
+    }
+
+    /// Whether the slot's next task would get files that only one task may have open.
+    ///
+    /// The newest task counts even if it has ended, because its node may have found the files only at its creation.
+    func handsOverFiles(_ slot: Slot, of service: Service) -> Bool {
+        let handover = DatabaseHandover(to: service, in: store)
+        return slot.tasks.contains { (!$0.isStopped || $0.id == slot.newest?.id) && handover.place(of: $0) != nil }
     }
 
     /// Takes the next step of each replacement.
@@ -43,7 +57,9 @@ extension Workspace {
                     || takesAwaitedRoom(new, replacing: old, of: service),
                 isOutdated: !isCurrentVersion(new, of: service)
                     && (replacement.reason != .volume || service.updateStatus?.isPaused != true),
-                isStopDeferred: !allowsHandover)
+                isStopDeferred: !allowsHandover,
+                cannotStartFirst: replacement.order == .startFirst && new.status.state < .starting
+                    && handsOverFiles(slot, of: service))
             switch rule.step {
             case .wait(let time): if let time { revisit(at: time) }
             case .cancel:

@@ -53,7 +53,7 @@ package enum AgentEvent: Sendable {
     case peers([ObjectID: IPv4Address])
     /// The attachments whose containers are on their networks by now.
     case attached(Set<ObjectID>)
-    /// The volumes that standalone containers write to, or are about to, by the container's name.
-    case standaloneWriters([String: [String]])
+    /// What standalone containers write to, or are about to, by the container's name.
+    case standaloneWriters([String: StandaloneWriter])
     case leave
 }

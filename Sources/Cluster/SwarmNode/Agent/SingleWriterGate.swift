@@ -15,7 +15,7 @@ struct SingleWriterGate: Sendable {
     }
 
     /// By the container's name.
-    var standaloneWriters: [String: [String]] = [:]
+    var standaloneWriters: [String: StandaloneWriter] = [:]
     /// By task. One that has failed stays until the leader has given it a successor.
     private var writers: [ObjectID: Writer] = [:]
 
@@ -38,7 +38,8 @@ struct SingleWriterGate: Sendable {
             .map(\.value)
         for volume in own.volumes.sorted() {
             let rivals: [String] = excluding.filter { $0.volumes.contains(volume) }.map(\.containerID)
-            let others: [String] = own.isSingle ? standaloneWriters.filter { $1.contains(volume) }.map(\.key) : []
+            let others: [String] =
+                own.isSingle ? standaloneWriters.filter { $1.volumes.contains(volume) }.map(\.key) : []
             guard let rival = others.min() ?? rivals.min().map({ String($0.prefix(12)) }) else { continue }
             return "volume \(volume): container \(rival) has it, and volume.single-writer allows no second writer"
         }

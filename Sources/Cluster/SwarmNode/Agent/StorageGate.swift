@@ -6,7 +6,7 @@ import SwarmModel
 
 /// The last defence against two writers: a task does not start while a container of its node that is being stopped, or
 /// is no longer assigned, writes to the same storage or has the same reserved device. With `volume.single-writer`, any
-/// other writer of a volume counts.
+/// other writer of a volume counts, and for a database's files, any other server.
 struct StorageGate: Sendable {
     private struct Writer: Sendable {
         var containerID: String
@@ -47,19 +47,26 @@ struct StorageGate: Sendable {
     /// By task: the texts that their machines have.
     private var waits: [ObjectID: String] = [:]
     var volumes: SingleWriterGate = .init()
+    private var databases = DatabaseGate()
 
     /// Takes note of a task whose machine has run.
     mutating func follow(_ id: ObjectID, _ machine: TaskMachine?, _ task: SwarmTask?, hostname: String) {
         guard let machine, let task else { return }
         volumes.follow(machine, task, hostname: hostname)
+        databases.follow(machine, task, hostname: hostname)
         if !machine.isStopping { stopping[id] = nil }
         if !machine.awaitsStorage { forgetStart(of: id) }
         guard machine.isStopping || machine.awaitsStorage, stopping[id] == nil, starting[id] == nil,
-            !task.writableStorage.isEmpty || task.devices != nil, let spec = task.spec.containerSpec
+            machine.awaitsStorage || !task.writableStorage.isEmpty || task.devices != nil,
+            let spec = task.spec.containerSpec
         else { return }
         let expanded: ContainerSpec = (try? TaskTemplate(task, hostname: hostname).expand(spec)) ?? spec
+        let ofSlot: [WritableStorage] = (task.volumeClaims ?? []).compactMap { claim in
+            claim.path.flatMap { WritableStorage(Mount(source: claim.name, target: $0)) }
+        }
         let writer = Writer(
-            containerID: machine.containerID, storage: WritableStorage.all(in: expanded, options: task.options),
+            containerID: machine.containerID,
+            storage: WritableStorage.all(in: expanded, options: task.options) + ofSlot,
             service: task.serviceID, slot: task.slot, sharedPaths: Set(task.sharedPaths ?? []),
             overlapsInSlot: task.isCanary == true || task.replacement?.order == .startFirst,
             devices: task.devices ?? [])
@@ -69,7 +76,12 @@ struct StorageGate: Sendable {
     /// A container from before the daemon's start, which no assignment lists and which is being removed.
     mutating func addLeftover(_ info: ContainerInfo, of task: ObjectID) {
         guard info.state == .running || info.state == .paused else { return }
-        let storage: [WritableStorage] = info.request?.spec.mounts?.compactMap(WritableStorage.init) ?? []
+        let asked: [Mount] = info.request?.spec.mounts ?? []
+        // Its slot's next task may get a volume whose name is in no spec.
+        let unlisted: [Mount] = info.mounts.filter { mount in
+            mount.type == "volume" && mount.isWritable && !asked.contains { $0.source == mount.name }
+        }.map { Mount(source: $0.name, target: $0.destination) }
+        let storage: [WritableStorage] = (asked + unlisted).compactMap(WritableStorage.init)
         let devices: [String] = info.request?.taskHost?.reservedDevices ?? []
         guard !storage.isEmpty || !devices.isEmpty else { return }
         stopping[task] = Writer(containerID: info.id, storage: storage, devices: devices)
@@ -83,11 +95,16 @@ struct StorageGate: Sendable {
 
     /// The tasks whose wait has changed, with what they wait for. Nil lets a task start.
     mutating func decide() -> [(task: ObjectID, wait: String?)] {
-        starting.sorted { $0.key < $1.key }.compactMap { id, writer in
+        databases.forgetEndedSlots()
+        return starting.sorted { $0.key < $1.key }.compactMap { id, writer in
             let remaining: [ObjectID] = (blockers[id] ?? stopping.keys.sorted()).filter {
                 stopping[$0].flatMap(writer.wait) != nil
             }
-            guard let wait = remaining.first.flatMap({ stopping[$0] }).flatMap(writer.wait) ?? volumes.admit(id) else {
+            let blocked: String? =
+                remaining.first.flatMap { stopping[$0] }.flatMap(writer.wait)
+                ?? databases.wait(of: id, beside: volumes.standaloneWriters)
+            guard let wait = blocked ?? volumes.admit(id) else {
+                databases.admit(id)
                 forgetStart(of: id)
                 return (id, nil)
             }

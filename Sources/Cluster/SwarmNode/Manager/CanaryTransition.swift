@@ -42,6 +42,7 @@ struct CanaryTransition {
         }
         guard isNewVersion, canStartCanary(of: spec) else { return service }
         if !changesOnlyTargets(spec, of: stable) { try checkConnections(of: spec, beside: stable) }
+        try checkDatabase(of: service)
         try checkStorage(of: spec)
         service.canary = CanaryProgress(at: time)
         service.describeCanary(at: time)
@@ -102,6 +103,17 @@ struct CanaryTransition {
             .invalidArgument,
             "cannot change the \(hasSameNetworks ? "ports or endpoint mode" : "networks") of service \(spec.name) "
                 + "together with a canary: both versions share them. \(remedy)")
+    }
+
+    /// No update order lets two versions share a database's files. A cache's canary does without the unnamed volume.
+    private func checkDatabase(of service: Service) throws(SwarmError) {
+        guard let place = DatabaseHandover(to: service, in: store).place,
+            !place.isUnnamed || place.database?.isCache != true
+        else { return }
+        throw SwarmError(
+            .invalidArgument,
+            "cannot start a canary of service \(service.spec.name): both versions would open the files in "
+                + "\(place.subject), and \(DatabaseUse.rule). Remove \(ServiceOptionTable.prefix)canary.steps")
     }
 
     /// A canary runs beside the stable task of its slot. Storage that had one writer would get two.

@@ -36,8 +36,8 @@ package struct StandaloneMember: Sendable, Equatable {
     /// Its record names no network namespace: only its process knows that, and nothing can be added to it.
     let isSealed: Bool
     let addedCapabilities: [String]?
-    /// The volumes that it may write to.
-    package let writtenVolumes: [String]
+    /// What it may write to.
+    package let writer: StandaloneWriter
     /// Who waits for its start.
     var tickets: [UInt64] = []
     var startedAt: Instant?
@@ -79,7 +79,7 @@ package struct StandaloneMember: Sendable, Equatable {
         dnsSearch = spec?.dnsConfig?.search ?? []
         dnsOptions = spec?.dnsConfig?.options ?? []
         isSealed = wishes.networkMode == "none" && info.request?.network == ContainerRequest.NetworkMode.none
-        writtenVolumes = info.mounts.filter { $0.type == "volume" && $0.isWritable }.map(\.name)
+        writer = StandaloneWriter(info)
         lastExit = info.finishedAt
     }
 

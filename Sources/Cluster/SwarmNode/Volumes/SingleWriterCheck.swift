@@ -21,8 +21,13 @@ struct SingleWriterCheck {
     /// By the version of a service. One that is compared with many others is read once.
     let written: Memo<Version, (mounts: [VolumeMount], index: MountIndex)> = Memo()
 
-    /// Returns warnings.
+    /// Returns warnings. A database's files have one server without the option too.
     func check(_ service: Service) throws(SwarmError) -> [String] {
+        try checkOption(service)
+            + SecondServerCheck(store: store, principal: principal, refuses: refuses).check(service)
+    }
+
+    private func checkOption(_ service: Service) throws(SwarmError) -> [String] {
         let old: Service? = store.services[service.id]
         let known: [String] = old.flatMap { SingleWriterOption($0.spec) }?.warnings ?? []
         var warnings: [String] = (SingleWriterOption(service.spec)?.warnings ?? []).filter { !known.contains($0) }

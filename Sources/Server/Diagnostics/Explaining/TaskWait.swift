@@ -10,6 +10,8 @@ enum TaskWait: Hashable {
     case node([Requirement])
     case volume(VolumeWait)
     case oldService(text: String, remedy: String)
+    /// Another server has its database's files, and is not about to stop. The text is nil if its node has said it.
+    case database(text: String?)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
     case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner, singleWriter
 
@@ -34,6 +36,8 @@ enum TaskWait: Hashable {
             self = .quarantine
         } else if task.desiredState == .ready, let start = task.startAfter, start > context.now {
             self = .restartDelay
+        } else if let wait = Self.forDatabase(task, in: context.store) {
+            self = wait
         } else if task.desiredState == .ready, let wait = StopWait(of: task, among: slot, in: context.store) {
             self = wait.singleWriter == nil ? .predecessor : .singleWriter
         } else if let wait = Self.onItsNode(task) {
@@ -41,6 +45,18 @@ enum TaskWait: Hashable {
         } else {
             return nil
         }
+    }
+
+    private static func forDatabase(_ task: SwarmTask, in store: ObjectStore) -> TaskWait? {
+        if task.desiredState == .ready, let wait = DatabaseWait(of: task, in: store) {
+            guard let text = wait.text(for: task) else { return .preparation }
+            return wait.needsUser(for: task) ? .database(text: text) : nil
+        }
+        guard task.status.awaitsStorage, !task.isSingleWriter, let use = store.databases[task.id] else { return nil }
+        let isFreeing: Bool = store.databaseTasks(overlapping: use.places, withLocal: true).contains { other in
+            other.nodeID == task.nodeID && !other.isWanted
+        }
+        return isFreeing ? nil : .database(text: nil)
     }
 
     private static func onItsNode(_ task: SwarmTask) -> TaskWait? {
@@ -86,6 +102,7 @@ enum TaskWait: Hashable {
         case .partner: ("waits for its partner", "wait for their partners")
         case .handover: `is`("prepared, and the previous task still runs")
         case .storage, .singleWriter: waits("for another writer to stop")
+        case .database: waits("for another server of the same database to stop")
         case .stop: `is`("stopping")
         case .quarantine: `is`("quarantined")
         case .silentNode: `is`("on a node that is not responding")

@@ -1,5 +1,6 @@
 import Orchestration
 import Reports
+import Store
 import SwarmCore
 import SwarmModel
 
@@ -108,7 +109,9 @@ struct UpdateFindings {
 
     private func progress(_ update: ServiceSurvey.Update, _ status: UpdateStatus) -> [String] {
         let config = update.config
-        let order = service.spec.startsFirst(under: config) || service.canary != nil ? "start-first" : "stop-first"
+        let asksOverlap: Bool = service.spec.startsFirst(under: config) || service.canary != nil
+        let order =
+            asksOverlap && DatabaseHandover(to: service, in: context.store).place == nil ? "start-first" : "stop-first"
         let start = status.startedAt.map { " It began \(context.ago($0))." } ?? ""
         var lines = [
             "Tasks replaced or being replaced: \(update.replacedSlots); still to do: \(update.remainingSlots).\(start)",

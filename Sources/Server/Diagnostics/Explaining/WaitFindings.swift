@@ -63,7 +63,7 @@ struct WaitFindings {
         // The leader has waited for its predecessor, so this is for a writer that may never stop.
         case .storage where tasks.contains(where: \.isSingleWriter): (.problem, .start, "awaits-storage")
         case .storage: (.waiting, .start, "awaits-storage")
-        case .singleWriter: (.problem, .start, "awaits-storage")
+        case .singleWriter, .database: (.problem, .start, "awaits-storage")
         case .oldService: (.problem, .start, StatusReason.awaitsOldService.rawValue)
         case .partner: (.waiting, .start, "awaits-partner")
         case .sidecar:
@@ -99,6 +99,7 @@ struct WaitFindings {
         switch wait {
         case .allocation, .start, .routing, .oldService: return nil
         case .address, .node, .volume, .storage: return status.err
+        case .database(let text): return text.map { TaskStatus.storageWaitPrefix + $0 } ?? status.err
         case .singleWriter: return SingleWriterWait(of: task, in: context.store).map(describe)
         case .partner:
             return "it starts once that is " + (task.options.sidecarOrder == .first ? "due to start" : "ready")
@@ -120,6 +121,9 @@ struct WaitFindings {
         case .predecessor:
             let stopping = StopWait(of: task, among: entry.slot, in: context.store)?.stopping ?? []
             let states = stopping.map { "the one on \(context.nodeName($0.nodeID)) is \(stopProgress(of: $0))" }
+            if states.isEmpty, let text = DatabaseWait(of: task, in: context.store)?.text(for: task) {
+                return TaskStatus.storageWaitPrefix + text
+            }
             let cause: String = task.options.fenceAfter == nil ? "needs the same storage" : "must not run beside it"
             let limit: String = end(of: wait, entry) == nil ? cause : "starts in \(left) at the latest"
             return states.joined(separator: "; ") + "; the new one \(limit)"
@@ -183,6 +187,11 @@ struct WaitFindings {
         switch wait {
         case .predecessor where task.options.fenceAfter != nil: break
         case .oldService(_, let remedy): finding.remedies = [remedy]
+        case .database:
+            finding.remedies = [
+                DatabaseUse.remedy + ". After a rename, deploy the stack with --prune.",
+                "If one of the two is no server, make its mount read-only.",
+            ]
         case .singleWriter:
             finding.remedies = ["Make one of the two mounts read-only, or scale the other service to 0."]
         case .storage where task.isSingleWriter:

@@ -46,6 +46,9 @@ struct TaskEffects {
         if trace.preempted[name] != nil { return ", because it is preempted" }
         guard trace.written.contains(name), !spec.isSidecar else { return ", until a new one has started" }
         if let storage = spec.exclusiveStorage.first { return ", because \(storage) has one writer at a time" }
+        if let place = DatabaseHandover(to: service, in: trace.before).place {
+            return ", because \(place.subject) has one server at a time"
+        }
         guard !spec.startsFirst else { return ", until a new one has started" }
         let remedy: String =
             [trace.before, swarm.store].allSatisfy { $0.servingTasks(of: name).count > 1 }

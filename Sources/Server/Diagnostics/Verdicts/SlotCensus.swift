@@ -55,6 +55,9 @@ struct SlotCensus {
             } else if task.desiredState <= .complete {
                 add(live: task, onNode: node, to: &slots[key, default: Slot()], at: now)
                 if !store.troubledSidecars(of: task).isEmpty { slots[key]?.obstacle = .awaitsSidecar }
+                if task.desiredState == .ready, DatabaseWait(of: task, in: store)?.needsUser(for: task) == true {
+                    slots[key]?.obstacle = .awaitsStorage
+                }
             }
         }
         let canFinish: Bool = service.spec.isJob || service.spec.taskTemplate.restartCondition != "any"

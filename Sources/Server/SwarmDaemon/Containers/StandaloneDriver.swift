@@ -18,7 +18,9 @@ final class StandaloneDriver {
     /// The configuration-only networks that the agent was told of.
     private(set) var configurations: [LocalNetwork] = []
     /// The writers of volumes that the agent was told of.
-    private(set) var writers: [String: [String]] = [:]
+    private(set) var writers: [String: StandaloneWriter] = [:]
+    /// The containers that are being started, and have been found to be no second server.
+    private var admitted: Set<String> = []
     private let context: NodeContext
     private let driver: NodeDriver
     private let network: NetworkUpdater
@@ -90,9 +92,11 @@ final class StandaloneDriver {
             servingAttachments = serving
             driver.step(.agent(.attached(serving)))
         }
-        var writing: [String: [String]] = [:]
+        var writing: [String: StandaloneWriter] = [:]
         for member in machine.members.values where member.phase == .starting || member.phase == .running {
-            if !member.writtenVolumes.isEmpty { writing[member.name] = member.writtenVolumes }
+            if !member.writer.use.places.isEmpty || !member.writer.volumes.isEmpty {
+                writing[member.name] = member.writer
+            }
         }
         guard writing != writers else { return }
         writers = writing
@@ -101,13 +105,30 @@ final class StandaloneDriver {
 
     /// The agent knows of the container by now, so it starts no such task meanwhile.
     private func requireNoSingleWriter(beside id: String) throws(SwarmError) {
-        for volume in machine.members[id]?.writtenVolumes ?? [] {
+        for volume in machine.members[id]?.writer.volumes ?? [] {
             guard let service = driver.machine?.agent.singleWriter(of: volume) else { continue }
             throw SwarmError(
                 .conflict,
                 "cannot write to volume \(volume): service \(service) has volume.single-writer. Mount it read-only, "
                     + "use `swarmctl service exec`, or scale the service to 0")
         }
+    }
+
+    /// As above, no task becomes a server for the same files meanwhile.
+    private func requireNoOtherServer(beside id: String) async throws(SwarmError) {
+        guard machine.members[id]?.writer.use.places.isEmpty == false else { return }
+        let info: ContainerInfo = try await context.runtime.inspect(id)
+        // A file server may be slow to answer.
+        let writer: StandaloneWriter = await Task.detached {
+            StandaloneWriter(info) { (try? FileManager.default.contentsOfDirectory(atPath: $0)) ?? [] }
+        }.value
+        let containers: [(name: String, use: DatabaseUse)] = machine.members.values
+            .filter { $0.id != id && ($0.phase == .running || admitted.contains($0.id)) }
+            .map { ("container \($0.name)", $0.writer.use) }
+        if let refusal = writer.refusal(beside: (driver.machine?.agent.databaseUses ?? []) + containers) {
+            throw SwarmError(.conflict, refusal)
+        }
+        admitted.insert(id)
     }
 
     /// Passes on the addresses that managers have given to this node's containers.
@@ -179,9 +200,11 @@ final class StandaloneDriver {
                 var failure: SwarmError?
                 do throws(SwarmError) {
                     try requireNoSingleWriter(beside: id)
+                    try await requireNoOtherServer(beside: id)
                     try await runtime.setHosts(id, hosts)
                     _ = try await runtime.start(id)
                 } catch { failure = error }
+                admitted.remove(id)
                 step(.started(containerID: id, failure))
             }
         case .setHosts(let id, let asked):

@@ -126,7 +126,7 @@ import Testing
             spec.set("volume.single-writer", "true")
         }
         #expect(db.node.machine.agent.singleWriter(of: "data") == nil)
-        db.node.send(.agent(.standaloneWriters(["shell": ["data"]])))
+        db.node.send(.agent(.standaloneWriters(["shell": StandaloneWriter(volumes: ["data"])])))
         try db.update { $0.scale(to: 1) }
         db.pass(5)
         #expect(db.wanted.map(\.status.awaitsStorage) == [true])
