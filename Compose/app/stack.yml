@@ -41,7 +41,6 @@ services:
     deploy:
       labels:
         com.swarmd.ready.tcp: 5432
-        com.swarmd.volume.single-writer: "true"
         com.swarmd.backup.target: "${BACKUP_TARGET:-offsite}"
         # Every night, in UTC. The last 7 daily and 4 weekly backups are kept.
         com.swarmd.backup.schedule: "0 3 * * *"

@@ -22,8 +22,6 @@ services:
     deploy:
       labels:
         com.swarmd.ready.tcp: 5432
-        # No second server, job or one-off command writes to its files.
-        com.swarmd.volume.single-writer: "true"
         com.swarmd.backup.target: "${BACKUP_TARGET:-offsite}"
         # In UTC. The server is frozen during the last part of the copy.
         com.swarmd.backup.schedule: "0 3 * * *"

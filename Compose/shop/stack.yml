@@ -81,12 +81,11 @@ services:
       interval: 2s
       retries: 15
     deploy:
-      labels:
-        com.swarmd.volume.single-writer: "true"
-        # The volume moves with the task. For a backup every night, run `swarmctl volume target add` and set these:
-        # com.swarmd.backup.target: offsite
-        # com.swarmd.backup.schedule: "@daily"
-        # com.swarmd.backup.keep: 7d,4w
+      # The volume moves with the task. For a backup every night, run `swarmctl volume target add` and set these:
+      # labels:
+      #   com.swarmd.backup.target: offsite
+      #   com.swarmd.backup.schedule: "@daily"
+      #   com.swarmd.backup.keep: 7d,4w
       update_config: {order: stop-first}
 
   cache:
