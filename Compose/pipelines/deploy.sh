@@ -85,6 +85,8 @@ fi
 [ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
 [ -n "$before" ] || stop 3 "the first deployment of stack $stack failed. It is left in place for 'swarmctl explain'."
 echo "== Roll back to revision $before"
-ctl stack rollback --to "$before" --with-registry-auth="$auth" --wait --timeout "$timeout" "$stack" ||
+# A volume that only the failed revision mounts must not keep the stack on it. Its data stays on its node.
+ctl stack rollback --to "$before" --accept-data-loss --with-registry-auth="$auth" --wait --timeout "$timeout" \
+  "$stack" ||
   stop 3 "the deployment of stack $stack failed, and so did the rollback to revision $before."
 stop 1 "the deployment of stack $stack failed, and was rolled back to revision $before."

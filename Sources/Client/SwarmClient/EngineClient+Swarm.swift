@@ -19,10 +19,10 @@ extension EngineClient {
     }
 
     package func createService(
-        _ spec: ServiceSpec, registryAuth: String?
+        _ spec: ServiceSpec, query: Query = [:], registryAuth: String?
     ) async throws(SwarmError) -> CreatedObject {
         try Self.decode(
-            try await post("/services/create", body: spec, headers: Self.authentication(registryAuth)))
+            try await post("/services/create", query, body: spec, headers: Self.authentication(registryAuth)))
     }
 
     /// Writes a service's spec over the version that the caller has seen, and returns the engine's warnings.
@@ -114,8 +114,7 @@ extension EngineClient {
         return try await get("/networks", query)
     }
 
-    package func network(_ argument: String, scope: String? = nil) async throws(SwarmError) -> NetworkSummary
-    {
+    package func network(_ argument: String, scope: String? = nil) async throws(SwarmError) -> NetworkSummary {
         try await get("/networks/" + argument, scope.map { ["scope": $0] } ?? [:])
     }
 

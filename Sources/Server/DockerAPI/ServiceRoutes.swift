@@ -25,7 +25,7 @@ extension EngineRoutes {
             try await refuseLocalNetworks(of: spec)
             guard
                 case .created(let id, let warnings) = try await node.submit(
-                    .createService(spec, registryAuth: auth), as: request.principal)
+                    .createService(spec, registryAuth: auth), for: request)
             else { return Response(.internalServerError) }
             var answer: JSONValue = ["ID": .string(id)]
             if !warnings.isEmpty { answer["Warnings"] = .strings(warnings) }
@@ -104,7 +104,7 @@ extension EngineRoutes {
         let spec = try await request.decode(ServiceSpec.self)
         try await refuseLocalNetworks(of: spec)
         let response = try await node.submit(
-            .updateService(id: service.id, version: version, spec, options), as: request.principal)
+            .updateService(id: service.id, version: version, spec, options), for: request)
         let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]
         var warnings = updated?.promotionWarning.map { [$0] } ?? []
         if case .created(_, let others) = response { warnings += others }

@@ -44,6 +44,7 @@ package struct OperationOrder: Sendable, Codable {
     /// A config's new content, in Base64.
     package var data: String?
     package var edge: Edge?
+    package var acceptsDataLoss: Bool?
 
     package init(_ action: Action, _ subject: String = "") { (self.action, self.subject) = (action, subject) }
 }

@@ -31,10 +31,12 @@ package struct StackUpload: Sendable, Codable {
     package var base: String?
     /// The state of the stack for which the author has seen the plan.
     package var fingerprint: String?
+    /// Whether the author has accepted the harm to data that the plan has shown.
+    package var acceptsDataLoss: Bool?
 
     enum CodingKeys: String, CodingKey {
         case files = "Files", variables = "Variables", build = "Build", prune = "Prune", registry = "Registry",
-            revision = "Revision", base = "Base", fingerprint = "Fingerprint"
+            revision = "Revision", base = "Base", fingerprint = "Fingerprint", acceptsDataLoss = "AcceptDataLoss"
     }
 
     /// Fills in what the request leaves to the stored source.

@@ -45,6 +45,8 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
         /// A whole statement that names its subject, in lower case and without a full stop. For a warning of the kind
         /// `write`, it is the text that the write returns.
         package var text: String
+        /// Whether it is harm to data that a user has to accept. Release 0.5 does not say.
+        package var needsConsent: Bool?
 
         package init(_ severity: Severity, _ kind: Kind, services: [String] = [], _ text: String) {
             (self.severity, self.kind, self.services, self.text) = (severity, kind, services, text)
@@ -52,6 +54,7 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
 
         enum CodingKeys: String, CodingKey {
             case severity = "Severity", kind = "Kind", services = "Services", text = "Text"
+            case needsConsent = "NeedsConsent"
         }
     }
 

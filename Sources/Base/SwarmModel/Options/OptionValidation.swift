@@ -21,6 +21,7 @@ package enum OptionValidation {
                     + "stack file)")
         }
         for (label, value) in newLabels(of: spec, stored, \.labels) where !reserved.contains(label) {
+            guard label != DataConsent.label else { continue }
             guard let row = ServiceOptionTable.row(label: label) else {
                 let nearest = nearestKey(to: String(label.dropFirst(ServiceOptionTable.prefix.count)))
                 throw SwarmError(

@@ -33,7 +33,7 @@ enum FlagGroups {
         HelpGroup("Placement", "constraint replicas-max-per-node placement-* rebalance"),
         HelpGroup("Updates and rollbacks", "update-* canary-* do rollback-*"),
         HelpGroup("Restarts and stops", "restart-* stop-* drain-* disruption-*"),
-        HelpGroup("Volumes and backups", "backup-* volume-* persist-*"),
+        HelpGroup("Volumes and backups", "backup-* volume-* persist-* accept-data-loss"),
         HelpGroup("Jobs", "cron-* max-concurrent run-*"),
         HelpGroup("Autoscaling", "autoscale-*"),
         HelpGroup("Load balancing and DNS", "endpoint-mode lb-* publish-* external-* dns-* host"),
@@ -53,7 +53,7 @@ enum FlagGroups {
 
     private static let deployment: [HelpGroup] = [
         HelpGroup(common, "compose-file wait build with-registry-auth prune"),
-        HelpGroup("Check first", "dry-run safe"),
+        HelpGroup("Check first", "dry-run safe accept-data-loss"),
         HelpGroup("Files and images", "profile resolve-image allow-outside apply-all-keys strict"),
         HelpGroup("Waiting and output", "timeout detach quiet format"),
     ]

@@ -57,6 +57,7 @@ struct HostedOperation {
 
     private func deployment(_ mode: String) throws -> Invocation {
         var flags: [String] = [mode] + (order.registry == nil ? [] : ["--with-registry-auth"])
+        if order.acceptsDataLoss == true { flags.append("--" + DataPreflight.flag.name) }
         if let revision = order.revision {
             return try invocation(of: StackVerbs.rollback, flags + ["--to=\(revision)"])
         }

@@ -374,7 +374,8 @@ struct StackDeployment {
         let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
         return StackRequest(
             key: key, spec: spec, old: old, isReplaced: isReplaced, auth: auth, client: client,
-            console: invocation.console, skipsCanary: intent.skipsCanaries)
+            console: invocation.console, skipsCanary: intent.skipsCanaries,
+            consent: StackPreflight.consent(for: intent, invocation))
     }
 
     // MARK: What no file names

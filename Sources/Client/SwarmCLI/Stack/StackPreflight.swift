@@ -37,7 +37,20 @@ enum StackPreflight {
                 StackAccount().words(intent.specs.namespace, refusals.map(\.text).joined(separator: "\n")))
         }
         try requireSafety(of: rehearsal, invocation)
+        try DataPreflight.requireConsent(to: report?.dataHarms(ofChanging: riskySpecs(intent)) ?? [], invocation)
         return rehearsal
+    }
+
+    private static func riskySpecs(_ intent: StackIntent) -> [ServiceSpec] {
+        let specs: [ServiceSpec] = intent.snapshot.state.services.map(\.spec)
+        let deployed: [String: ServiceSpec] = Dictionary(specs.map { ($0.name, $0) }) { first, _ in first }
+        return intent.plan.services.values.filter { $0.mayHarmData(after: deployed[$0.name]) }
+    }
+
+    /// A complete rehearsal has judged the writes together. One by one, a volume that changes hands looks abandoned.
+    static func consent(for intent: StackIntent, _ invocation: Invocation) -> Query {
+        let isJudged: Bool = intent.rehearsal?.report.map { $0.incomplete == nil } ?? false
+        return isJudged && !invocation.isOn(DataPreflight.flag.name) ? [:] : DataPreflight.query(invocation)
     }
 
     /// Fails if one of these services, which ran without one of its keys, would not come back with that key.

@@ -12,6 +12,8 @@ struct StackRequest: Sendable {
     var client: EngineClient
     var console: Console
     var skipsCanary = false
+    /// What the request says about harm to data.
+    var consent: Query = [:]
     /// Whether the service is only removed.
     var isRemoval: Bool = false
     /// Whether the spec is the present one without some ports.
@@ -39,7 +41,7 @@ struct StackRequest: Sendable {
                 let later: [String] = skipsCanary ? try await RolloutVerbs.skipNewCanary(after: old, client) : []
                 for warning in later where !warnings.contains(warning) { console.complain(warning) }
             } else {
-                for warning in try await client.createService(spec, registryAuth: auth).warnings {
+                for warning in try await client.createService(spec, query: consent, registryAuth: auth).warnings {
                     console.complain(warning)
                 }
             }
@@ -51,7 +53,8 @@ struct StackRequest: Sendable {
 
     private func update(_ old: Service) async throws(SwarmError) -> [String] {
         var (seen, spec) = (old, spec)
-        let query: Query = auth == nil ? ["registryAuthFrom": "spec"] : [:]
+        var query: Query = consent
+        if auth == nil { query.append("registryAuthFrom", "spec") }
         return try await VersionedWrite.run(
             from: old,
             reread: { _ throws(SwarmError) in

@@ -3,9 +3,6 @@ package import SwarmModel
 
 /// The warnings of a change that puts data at risk. They compare the mounts' verdicts before and after it.
 package struct DataRisks {
-    /// Of tasks that a change replaces: whether any runs, and the nodes that they have to leave.
-    private typealias Replaced = (isRunning: Bool, left: [String])
-
     /// A change is checked for its effect on this many users of each volume, and on this many services in all.
     private static let maximumUsers: Int = 8
     private static let maximumNeighbours: Int = 64
@@ -28,7 +25,9 @@ package struct DataRisks {
     package func warnings(about services: [Service], _ after: VolumeFacts) -> [String] {
         var seen: Set<ObjectID> = []
         let all: [Service] = services.flatMap { [$0] + neighbours(of: $0, in: after.store) }
-        return all.filter { seen.insert($0.id).inserted }.flatMap { new -> [String] in
+        let change = DataChange(from: before, to: after, for: principal)
+        let harms: [String] = services.flatMap { change.harms(of: $0) }.map(\.text)
+        let others: [String] = all.filter { seen.insert($0.id).inserted }.flatMap { new -> [String] in
             let verdicts: [MountVerdict] = MountJudge(new, after).verdicts()
             guard let old = store.services[new.id] else { return verdicts.flatMap(\.warnings) }
             let former: [MountVerdict] = MountJudge(old, before).verdicts()
@@ -36,13 +35,7 @@ package struct DataRisks {
             return losses(from: (old, former), to: (new, verdicts))
                 + verdicts.flatMap(\.warnings).filter { !known.contains($0) }
         }
-    }
-
-    /// Those of a changed service's warnings that tell of data which its tasks no longer get.
-    package func losses(of service: Service, _ after: VolumeFacts) -> [String] {
-        guard let old = store.services.named(service.spec.name) else { return [] }
-        return losses(
-            from: (old, MountJudge(old, before).verdicts()), to: (service, MountJudge(service, after).verdicts()))
+        return harms + others
     }
 
     /// In the order of their IDs.
@@ -61,17 +54,18 @@ package struct DataRisks {
         return Set(others.sorted().prefix(Self.maximumNeighbours) + sidecars).sorted().compactMap { after.services[$0] }
     }
 
+    /// What the change risks, short of a ``DataHarm``.
     private func losses(from old: (Service, [MountVerdict]), to new: (Service, [MountVerdict])) -> [String] {
         let byPath: [String: MountVerdict] = Dictionary(new.1.map { ($0.path, $0) }) { first, _ in first }
         let (from, to): (ServiceSpec, ServiceSpec) = (old.0.spec, new.0.spec)
-        var replaced: Replaced?
+        var hosts: [Node] = []
         if from.taskTemplate != to.taskTemplate || from.options.needsNewTasks(for: to.options) {
             let running: [SwarmTask] = store.tasks(ofService: old.0.id).filter { $0.status.state == .running }
-            let nodes: [Node] = Set(running.compactMap(\.nodeID)).compactMap { store.nodes[$0] }
-            replaced = (!nodes.isEmpty, nodes.filter { !$0.satisfies(to.taskTemplate.placement) }.map(\.displayName))
+            hosts = Set(running.compactMap(\.nodeID)).compactMap { store.nodes[$0] }
         }
-        return old.1.filter(\.holdsData).compactMap { verdict in
-            loss(of: verdict, becoming: byPath[verdict.path], of: new.0, replaced)
+        return old.1.filter(\.holdsData).compactMap { (verdict: MountVerdict) -> String? in
+            guard let next = byPath[verdict.path], next.source == verdict.source else { return nil }
+            return loss(of: verdict, becoming: next, of: new.0, replacingTasksOn: hosts)
         }.map { "service \(new.0.spec.name): \($0)" }
     }
 
@@ -91,42 +85,59 @@ package struct DataRisks {
             if isRemoval || task.desiredState <= .complete, let id = task.serviceID { ids.insert(id) }
         }
         for service in ids.sorted().compactMap({ store.services[$0] }) where isVisible(service) {
-            guard isRemoval || !service.spec.isGlobal && !service.spec.options.placementSticky else { continue }
             for verdict in MountJudge(service, before).verdicts() where verdict.holdsData {
-                guard verdict.fate == .eachNode || verdict.kind == .image && !service.spec.isJob,
-                    store.volumes[verdict.source]?.node != node.id
-                        || before.backups.followers(ofVolume: verdict.source).isEmpty
-                else { continue }
-                warnings.append("service \(verdict.service): " + Self.stays(verdict, on: [node.displayName]))
+                guard let text = warning(about: verdict, of: service, on: node, isRemoval: isRemoval) else { continue }
+                warnings.append("service \(verdict.service): " + text)
             }
         }
         return warnings
     }
 
-    private func loss(of old: MountVerdict, becoming new: MountVerdict?, of to: Service, _ replaced: Replaced?)
-        -> String?
-    {
-        let record: TrackedVolume? = old.kind == .volume ? store.volumes[old.source] : nil
-        let isSame: Bool = new?.source == old.source && new?.kind == old.kind
-        if old.fate == .followsTask, record?.hasData == true, isSame, let new, new.fate == .eachNode {
-            return "\(old.subject) no longer follows its tasks and is not backed up, because \(new.fateReason)"
+    private func warning(about verdict: MountVerdict, of service: Service, on node: Node, isRemoval: Bool) -> String? {
+        if let home = verdict.boundNode {
+            guard [node.id, node.displayName].contains(home) else { return nil }
+            let effect: String = isRemoval ? "waits for" : "keeps running on"
+            return "its task \(effect) \(node.displayName), where it has written to \(verdict.subject). Copy that "
+                + "folder to another node, and run `swarmctl service reassign \(verdict.service)`"
         }
-        if old.fate == .eachNode, isSame, new?.fate == .followsTask, let record, record.hasData,
+        guard verdict.fate == .eachNode,
+            store.volumes[verdict.source]?.node != node.id || before.backups.followers(ofVolume: verdict.source).isEmpty
+        else { return nil }
+        // A node of release 0.5 neither reports what a task writes, nor hands a replica's copy over.
+        let isReported: Bool = node.description.isOfNewestLevel
+        guard verdict.kind == .volume || verdict.hasData == true || !isReported else { return nil }
+        if !isRemoval {
+            let users: [VolumeIndex.User] = store.volumes.users(of: verdict.source)
+            let isOwnCopy: Bool =
+                verdict.kind == .volume && users.first?.service == service.id && users.last?.service == service.id
+            guard !service.spec.isGlobal, !service.spec.options.placementSticky,
+                !isOwnCopy || service.spec.isJob || !store.hasUpgradedNodes
+            else { return nil }
+        }
+        return Self.stays(verdict, on: [node.displayName])
+    }
+
+    private func loss(
+        of old: MountVerdict, becoming new: MountVerdict, of to: Service, replacingTasksOn hosts: [Node]
+    ) -> String? {
+        let record: TrackedVolume? = old.kind == .volume ? store.volumes[old.source] : nil
+        if old.fate == .eachNode, new.fate == .followsTask, let record, record.hasData,
             store.lossPolicy(of: to) == .wait
         {
             return "the remaining task uses the copy of \(old.subject) on \(record.hostname). To use another node's, "
                 + "scale to 0 and run `swarmctl volume adopt`"
         }
-        guard let (isRunning, left) = replaced, isRunning || record?.hasData == true else { return nil }
         if old.fate == .lostWithTask {
-            guard !to.spec.isJob else { return nil }
+            guard !hosts.isEmpty, !to.spec.isJob, !ContainerPath.isTemporary(old.path) else { return nil }
             return "the new tasks start without the data of \(old.subject), which is deleted with the old tasks' "
                 + "containers. `swarmctl cp` can save it until then"
         }
-        if let new, !isSame {
-            return "\(new.subject) takes the place of \(old.subject) at \(old.path), and no data is copied"
+        guard new.fate == .eachNode, old.boundNode == nil, !to.spec.isGlobal else { return nil }
+        let left: [Node] = hosts.filter { node in
+            !node.satisfies(to.spec.taskTemplate.placement)
+                && (old.kind == .volume || old.hasData == true || !node.description.isOfNewestLevel)
         }
-        return new?.fate == .eachNode && !left.isEmpty && !to.spec.isGlobal ? Self.stays(old, on: left) : nil
+        return left.isEmpty ? nil : Self.stays(old, on: left.map(\.displayName))
     }
 
     private static func stays(_ verdict: MountVerdict, on nodes: [String]) -> String {

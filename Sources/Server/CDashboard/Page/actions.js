@@ -49,6 +49,23 @@ function requireUnchanged(service, aspect) {
   }
 }
 
+/**
+ * Sends a change of a service. If the manager finds harm to data, the user is asked, and it is sent again.
+ * @param {(query: {dataLoss: string}) => Promise<void>} send
+ */
+async function withConsent(send) {
+  try {
+    await send({ dataLoss: "refuse" });
+  } catch (error) {
+    if (error.status !== 412) throw error;
+    confirmAction({
+      title: "Accept harm to data?", label: "Accept and go on", danger: true,
+      body: notice("bad", h("strong", "Nothing has changed yet"), h("p", error.message)),
+      run: () => send({ dataLoss: "accept" }),
+    });
+  }
+}
+
 /** @param {Service} service */
 function scale(service) {
   const field = { name: "replicas", type: "number", min: 0, max: replicasMax, required: true, value: service.Desired };
@@ -64,8 +81,8 @@ function scale(service) {
     ],
     async run(form) {
       const replicas = Number(form.get("replicas"));
-      const answer = await updateSpec(`/services/${service.ID}`, (spec) => (spec.Mode.Replicated.Replicas = replicas));
-      report(`Scaling ${service.Name} to ${count(replicas, "replica")}`, answer);
+      await withConsent(async (query) => report(`Scaling ${service.Name} to ${count(replicas, "replica")}`,
+        await updateSpec(`/services/${service.ID}`, (spec) => (spec.Mode.Replicated.Replicas = replicas), query)));
     },
   });
 }
@@ -108,11 +125,11 @@ function rollBack(service) {
     label: "Roll back",
     danger: true,
     body: [h("p", effect), imageChange(service.Image, service.PreviousImage)],
-    async run() {
+    run: () => withConsent(async (consent) => {
       requireUnchanged(service, (s) => [s.Image, s.PreviousImage, s.UpdateStatus?.State.startsWith("rollback")]);
-      const query = { rollback: "previous", registryAuthFrom: "previous-spec" };
+      const query = { rollback: "previous", registryAuthFrom: "previous-spec", ...consent };
       report(`Rolling back ${service.Name}`, await updateSpec(`/services/${service.ID}`, () => {}, query));
-    },
+    }),
   });
 }
 
@@ -127,10 +144,10 @@ export function rollBackTo(service, { Revision: to, Spec }) {
       h("p", "The service gets that revision's specification, and keeps its number of replicas."),
       imageChange(service.Image, Spec.TaskTemplate.ContainerSpec?.Image),
     ],
-    async run() {
-      const answer = await post(`/swarmd/services/${service.ID}/rollback`, undefined, { query: { to } });
+    run: () => withConsent(async (consent) => {
+      const answer = await post(`/swarmd/services/${service.ID}/rollback`, undefined, { query: { to, ...consent } });
       report(`Rolling back ${service.Name} to revision ${to}`, answer);
-    },
+    }),
   });
 }
 

@@ -6,14 +6,15 @@ import { confirmAction, inform } from "./dialogs.js";
 import { h } from "./dom.js";
 import { links } from "./model.js";
 import { mainFile } from "./stack-draft.js";
-import { isHarmful, makePlan, planDetails, stackPath } from "./stack-plan.js";
+import { isHarmful, losesData, makePlan, planDetails, stackPath } from "./stack-plan.js";
 import { contentDiff } from "./text-diff.js";
 
 /** @typedef {import("./stack-draft.js").Draft} Draft */
 
-/** @param {Draft} draft @returns {string} */
-function deployCommand({ name, variables, options, registry }) {
-  const flags = [options.Build && "--build", options.Prune && "--prune", registry.Username && "--with-registry-auth"];
+/** @param {Draft} draft @param {boolean} isLossAccepted @returns {string} */
+function deployCommand({ name, variables, options, registry }, isLossAccepted) {
+  const flags = [options.Build && "--build", options.Prune && "--prune", registry.Username && "--with-registry-auth",
+    isLossAccepted && "--accept-data-loss"];
   return [...variables.keys()].map((variable) => `${commandLine([variable])}=… `).join("")
     + swarmctl("stack", "deploy", "--wait", flags, "-c", mainFile, name);
 }
@@ -64,12 +65,13 @@ export async function review(draft, onEdit) {
   const plan = await makePlan(name, source).catch(onRefusal).catch((error) => refuse(error.message));
   if (!plan) return;
   const deletes = plan.Plan.Changes.some(({ Kind, Action }) => Action === "remove" && /^(secret|config)$/.test(Kind));
+  const request = { ...source, Fingerprint: plan.Fingerprint, AcceptDataLoss: losesData(plan) || undefined };
   confirmAction({
     title: `Deploy ${name}?`, label: "Deploy", cancelLabel: "Back",
     danger: deletes || isHarmful(plan), typeName: deletes ? name : undefined,
     body: planDetails(plan),
-    command: deployCommand(draft),
-    run: () => post(`${stackPath(name)}/deploy`, { ...source, Fingerprint: plan.Fingerprint }).then(({ ID }) => {
+    command: deployCommand(draft, losesData(plan)),
+    run: () => post(`${stackPath(name)}/deploy`, request).then(({ ID }) => {
       draft.markSent(ID);
       location.hash = links.stack(name);
     }, onRefusal),

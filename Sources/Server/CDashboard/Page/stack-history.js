@@ -6,7 +6,7 @@ import { confirmAction, inform } from "./dialogs.js";
 import { h, patch } from "./dom.js";
 import { capitalize } from "./format.js";
 import { can } from "./session.js";
-import { isHarmful, makePlan, planChanges, planDetails, stackPath } from "./stack-plan.js";
+import { isHarmful, losesData, makePlan, planChanges, planDetails, stackPath } from "./stack-plan.js";
 
 /** @typedef {(operation: import("./operation.js").Operation) => void} OnStart */
 
@@ -37,13 +37,13 @@ async function rollBack({ Name, Base }, Revision, onStart) {
   const plan = await makePlan(Name, { Revision, Base })
     .catch((error) => void inform(`Cannot roll back ${Name}`, notice("bad", error.message)));
   if (!plan) return;
-  const request = { Revision, Base, Fingerprint: plan.Fingerprint };
+  const request = { Revision, Base, Fingerprint: plan.Fingerprint, AcceptDataLoss: losesData(plan) || undefined };
   confirmAction({
     title: `Roll ${Name} back to revision ${Revision}?`,
     label: "Roll back",
     danger: isHarmful(plan),
     body: [planDetails(plan), h("p.muted", "The data in volumes is not rolled back. For that, restore a backup.")],
-    command: swarmctl("stack", "rollback", "--wait", "--to", Revision, Name),
+    command: swarmctl("stack", "rollback", "--wait", [losesData(plan) && "--accept-data-loss"], "--to", Revision, Name),
     run: async () => onStart(await post(`${stackPath(Name)}/rollback`, request)),
   });
 }

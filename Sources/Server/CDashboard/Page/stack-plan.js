@@ -32,6 +32,9 @@ const findings = ({ Plan }, severity) => (Plan.Rehearsal?.Findings ?? [])
 /** @param {Operation} plan @returns {boolean} Whether the rehearsal predicts harm or a refusal. */
 export const isHarmful = (plan) => findings(plan, "harm").length + findings(plan, "refusal").length > 0;
 
+/** @param {Operation} plan @returns {boolean} Whether the harm includes some to data, which a request has to accept. */
+export const losesData = ({ Plan }) => !!Plan.Rehearsal?.Findings.some((/** @type {any} */ one) => one.NeedsConsent);
+
 /** @param {Operation} plan @returns {Child} The findings that need attention, and the box that accepts the harm. */
 function alerts(plan) {
   const [refusals, harms] = [findings(plan, "refusal"), findings(plan, "harm")];

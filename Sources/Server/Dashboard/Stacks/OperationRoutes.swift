@@ -64,7 +64,7 @@ struct OperationRoutes: Sendable {
             )
         }
         let body: StackUpload = try await UploadReader.shared.read(
-            request, fields: fields + ["Registry", "Base", "Fingerprint"])
+            request, fields: fields + ["Registry", "Base", "Fingerprint", "AcceptDataLoss"])
         let store: ObjectStore = try await source.read()
         let (stack, fingerprint) = (StoredStack(name, in: store), try StackBaseline(of: name, in: store).hash())
         if action != .check { try RevisionConfig.require(base: body.base, of: name, in: stack.state) }
@@ -74,6 +74,7 @@ struct OperationRoutes: Sendable {
         }
         var order = OperationOrder(action, name)
         (order.registry, order.revision, order.base) = (body.registry, body.revision, body.base)
+        order.acceptsDataLoss = body.acceptsDataLoss
         if body.revision == nil, action != .rollback {
             order.source = try body.completed(from: stack.source?.content)
         } else {

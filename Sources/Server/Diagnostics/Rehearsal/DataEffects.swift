@@ -7,15 +7,10 @@ struct DataEffects {
     private let swarm: RehearsedSwarm
     private let principal: Principal
     private let facts: (before: VolumeFacts, after: VolumeFacts)
-    private let risks: DataRisks
-    /// The names of the services that the change removes.
-    private let removed: [String]
 
     init(swarm: RehearsedSwarm, principal: Principal) {
         (self.swarm, self.principal) = (swarm, principal)
         facts = (VolumeFacts(swarm.trace.before), VolumeFacts(swarm.store))
-        risks = DataRisks(in: swarm.trace.before, for: principal)
-        removed = swarm.trace.written.filter { swarm.store.services.named($0) == nil }
     }
 
     private var before: ObjectStore { swarm.trace.before }
@@ -23,8 +18,8 @@ struct DataEffects {
 
     var findings: [RehearsalReport.Finding] {
         let volumes: [TrackedVolume] = before.volumes.all.filter { $0.hasData && principal.covers(stack: $0.stack) }
-        return swarm.trace.writers.pairs.compactMap(finding) + swarm.trace.written.sorted().flatMap(losses)
-            + volumes.compactMap(fate) + volumes.compactMap(lostBackup)
+        return swarm.trace.writers.pairs.compactMap(finding) + volumes.compactMap(fate).map(Self.byPolicy)
+            + volumes.compactMap(lostBackup)
     }
 
     private func finding(of pair: SecondWriters.Pair) -> RehearsalReport.Finding? {
@@ -46,60 +41,20 @@ struct DataEffects {
                 )
             }
         let text: String = "\(writers) \(pair.giver == nil ? "" : "can ")write to \(pair.storage) at the same time"
-        return RehearsalReport.Finding(
-            pair.hasData ? .harm : .note, .secondWriter, services: Set(own).sorted(),
-            pair.hasData ? "\(text), which can corrupt its data. Unless they are made for that, \(remedy)" : text)
+        // Other programs share their files on purpose, unless one is about to give them up.
+        let isHarm: Bool = pair.hasData && (pair.areServers || pair.giver != nil)
+        var finding = RehearsalReport.Finding(
+            isHarm ? .harm : .note, .secondWriter, services: Set(own).sorted(),
+            isHarm ? "\(text), which can corrupt its data. Unless they are made for that, \(remedy)" : text)
+        finding.needsConsent = isHarm && pair.areServers
+        return finding
     }
 
-    private func losses(of name: String) -> [RehearsalReport.Finding] {
-        guard let new = after.services.named(name) else { return [] }
-        var texts: [String] = risks.losses(of: new, facts.after)
-        let mounted: [String: [MountVerdict]] = Dictionary(
-            grouping: MountJudge(new, facts.after).verdicts(), by: \.path)
-        for old in before.services.named(name).map({ [$0] }) ?? predecessors(of: new) {
-            let nodes: Set<ObjectID> = Set(before.servingTasks(of: old.spec.name).compactMap(\.nodeID))
-            let mayLeave: Bool = mayRun(new, outside: nodes)
-            for verdict in MountJudge(old, facts.before).verdicts()
-            where verdict.holdsData && verdict.fate != .lostWithTask {
-                guard !nodes.isEmpty || before.volumes[verdict.source]?.hasData == true else { continue }
-                let same: MountVerdict? = mounted[verdict.path]?.first
-                // `DataRisks` has compared the paths that one service has before and after.
-                guard same == nil || old.spec.name != name else { continue }
-                if same?.source != verdict.source {
-                    texts.append(
-                        "service \(name): the new tasks do not have \(verdict.subject) at \(verdict.path). "
-                            + "Its data is kept"
-                    )
-                } else if verdict.fate == .eachNode, mayLeave {
-                    let names: [String] = nodes.compactMap { before.nodes[$0]?.displayName }.sorted()
-                    texts.append(
-                        "service \(name) can start on another node, without the data that \(verdict.subject) has on "
-                            + "\(Wording.list(names)). Add a placement constraint")
-                }
-            }
-        }
-        return texts.map { RehearsalReport.Finding(.harm, .dataLoss, services: [name], $0) }
-    }
-
-    /// The services with the same image that a new one takes the place of.
-    private func predecessors(of new: Service) -> [Service] {
-        func image(_ service: Service) -> String? {
-            ImageReference(service.spec.taskTemplate.containerSpec?.image ?? "")?.repository
-        }
-        func targets(_ service: Service) -> Set<String> { Set(service.spec.writableStorage.map(\.target)) }
-        let own: Set<String> = targets(new)
-        guard !own.isEmpty else { return [] }
-        return Set(removed + new.spec.awaitedServices).sorted().compactMap(before.services.named).filter {
-            $0.stack == new.stack && image($0) == image(new) && !targets($0).isDisjoint(with: own)
-        }
-    }
-
-    private func mayRun(_ service: Service, outside nodes: Set<ObjectID>) -> Bool {
-        !service.spec.isGlobal
-            && after.nodes.sorted.contains {
-                !nodes.contains($0.id) && $0.spec.availability == "active"
-                    && $0.satisfies(service.spec.taskTemplate.placement)
-            }
+    /// The service's own `volume.on-loss` has accepted it.
+    private static func byPolicy(_ finding: RehearsalReport.Finding) -> RehearsalReport.Finding {
+        var accepted: RehearsalReport.Finding = finding
+        accepted.needsConsent = false
+        return accepted
     }
 
     private func fate(of old: TrackedVolume) -> RehearsalReport.Finding? {

@@ -119,9 +119,25 @@ package struct Rehearsal {
         findings += texts.map { RehearsalReport.Finding(.warning, .write, services: services, $0) }
     }
 
+    /// The harm to data of the steps so far, as far as the store shows.
+    package var dataHarms: [DataHarm] { refused.isEmpty ? swarm.dataHarms(for: principal) : [] }
+
     /// A change that is refused has no effects.
-    package mutating func finish() -> RehearsalReport {
+    ///
+    /// `harms` are the ``dataHarms``, if the caller has them, and `contents` what the nodes have in their volumes.
+    package mutating func finish(_ harms: [DataHarm]? = nil, given contents: VolumeContents = VolumeContents())
+        -> RehearsalReport
+    {
         guard refused.isEmpty else { return report(findings.filter { $0.kind == .write }) }
+        for harm in harms ?? dataHarms {
+            guard !contents.disproves(harm) else {
+                findings.removeAll { $0.text == harm.text }
+                continue
+            }
+            var finding = RehearsalReport.Finding(.harm, .dataLoss, services: [harm.service], harm.text)
+            finding.needsConsent = true
+            findings.append(finding)
+        }
         swarm.settle()
         var found: [RehearsalReport.Finding] = effects(in: swarm, on: swarm.trace.touched)
         let written: Set<String> = swarm.trace.written

@@ -14,6 +14,8 @@ struct SecondWriters {
         let hasData: Bool
         /// The one of two services whose new version does not have the storage.
         let giver: String?
+        /// Whether both are servers of a database whose files lie there.
+        let areServers: Bool
     }
 
     private typealias Writer = RunningWriters.Writer
@@ -41,17 +43,35 @@ struct SecondWriters {
             // Here all updates keep step. In a swarm, one that gives up the storage may be the slower.
             let late: [Writer] = lastRest.writers(of: own.storage, beside: task).filter { giver($0, to: task) != nil }
             for other in present.writers(of: own.storage, beside: task) + late where other.task.id != task.id {
-                guard isExclusive(own) || isExclusive(other), !haveShared(own.storage, task, other.task) else {
-                    continue
-                }
+                let areServers: Bool = isServer(own) && isServer(other)
+                guard areServers || isExclusive(own) || isExclusive(other), !haveShared(own.storage, task, other.task),
+                    !areServers || !isKeptWaiting(task, by: other.task)
+                else { continue }
                 let pair: Pair = Pair(
                     storage: own.storage.description,
                     services: [task, other.task].map { $0.serviceName ?? "" }.sorted(),
                     isOneSlot: task.displayName == other.task.displayName, hasData: hasData(own.storage, of: task),
-                    giver: giver(other, to: task))
+                    giver: giver(other, to: task), areServers: areServers)
                 if seen.insert(pair).inserted { pairs.append(pair) }
             }
         }
+    }
+
+    private func isServer(_ writer: Writer) -> Bool {
+        let path: String = ContainerPath.normalized(writer.storage.target)
+        if writer.task.status.mounts?.contains(where: { $0.path == path && $0.server != nil }) == true { return true }
+        guard let container = writer.task.spec.containerSpec, let server = Database(serverOf: container) else {
+            return false
+        }
+        let chosen: String? = server.chosenDirectory(arguments: container.commandLine, environment: container.env ?? [])
+        return before.store.volumes[writer.storage.source]?.database == server
+            || (chosen.map { [$0] } ?? server.usualDirectories).contains { container.keeps($0, at: path) }
+    }
+
+    /// A node starts no second server on files that one of its own has open, unless it runs release 0.5.
+    private func isKeptWaiting(_ task: SwarmTask, by other: SwarmTask) -> Bool {
+        task.nodeID == other.nodeID
+            && task.nodeID.flatMap { present.store.nodes[$0] }?.description.isOfNewestLevel == true
     }
 
     /// Nil if the old task's service keeps the storage, or is removed: a start waits for the tasks of a removed one.

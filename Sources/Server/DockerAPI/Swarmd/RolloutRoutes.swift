@@ -68,7 +68,7 @@ struct RolloutRoutes: Sendable {
         var change: ControlRequest = try make(first, firstStore)
         for _ in 1..<Self.maximumAttempts {
             do {
-                let response: ControlResponse = try await node.submit(change, as: request.principal)
+                let response: ControlResponse = try await node.submit(change, for: request)
                 guard case .created(_, let warnings) = response, !warnings.isEmpty else { return Response(.noContent) }
                 return try EngineRoutes.json(["Warnings": .strings(warnings)] as JSONValue)
             } catch let error as SwarmError {

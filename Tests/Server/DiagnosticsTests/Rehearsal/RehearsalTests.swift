@@ -124,15 +124,17 @@ private typealias Stage = RehearsalStage
         #expect(stage.play(Stage.service("web", replicas: 0)).text == "service web is left with no serving task")
     }
 
-    @Test func `a second writer comes from another service, start-first or a second replica`() {
+    @Test func `tasks that share files are no harm`() {
         var stage = Stage(nodes: 1)
         stage.deploy(Stage.service("db", volume: "data"))
-        #expect(stage.play(Stage.service("db2", volume: "data")).harms == ["second-writer db db2"])
-        #expect(
-            stage.play(Stage.service("db", image: "v2", volume: "data", startsFirst: true)).harms == [
-                "second-writer db"
-            ])
-        #expect(stage.play(Stage.service("db", replicas: 2, volume: "data")).harms.contains("second-writer db"))
+        let sharing: [ServiceSpec] = [
+            Stage.service("db2", volume: "data"), Stage.service("db", image: "v2", volume: "data", startsFirst: true),
+            Stage.service("db", replicas: 2, volume: "data"),
+        ]
+        for spec in sharing {
+            let report = stage.play(spec)
+            #expect(report.harms == [] && report.findings(.note).contains { $0.kind == .secondWriter })
+        }
         let renamed = stage.play(
             .remove(kind: .service, name: "db"), .service(spec: Stage.service("db2", volume: "data")))
         #expect(renamed.harms == ["removal db"], "\(renamed.text)")
@@ -164,20 +166,25 @@ private typealias Stage = RehearsalStage
         #expect(stage.play(Stage.service("db")).text.contains("the new tasks do not have volume data at /data"))
     }
 
-    @Test func `a bind mount that is dropped, mistyped or left on its node by a rename is harm`() {
-        func service(_ name: String, at target: String?, on node: String? = nil) -> ServiceSpec {
-            var spec = Stage.service(name, on: node)
+    @Test func `a written bind mount that is dropped or mistyped is harm, and so is a rename with its volume`() throws {
+        func service(_ name: String, at target: String?) -> ServiceSpec {
+            var spec = Stage.service(name)
             spec.taskTemplate.containerSpec?.mounts = target.map { [Mount(type: "bind", source: "/srv", target: $0)] }
             return spec
         }
         var stage = Stage(nodes: 2)
         stage.deploy(service("db", at: "/data"))
-        for target in [nil, "/dat"] { #expect(stage.play(service("db", at: target)).harms.contains("data-loss db")) }
+        #expect(stage.play(service("db", at: nil)).harms == ["outage db"])
+        var task: SwarmTask = try #require(stage.store.servingTasks(of: "db").first)
+        task.status.mounts = [MountFinding(path: "/data", place: .disk, source: "/srv")]
+        task.status.mounts?[0].isWritten = true
+        stage.commit([.update(.task(task))])
+        for target in [nil, "/dat"] {
+            let needed = stage.play(service("db", at: target)).findings.filter { $0.needsConsent == true }
+            #expect(needed.map(\.kind) == [.dataLoss])
+        }
         let removal = RehearsalRequest.Step.remove(kind: .service, name: "db")
-        #expect(
-            stage.play(removal, .service(spec: service("pg", at: "/data"))).harms == ["data-loss pg", "removal db"])
-        let pinned = service("pg", at: "/data", on: stage.node(of: "db"))
-        #expect(stage.play(removal, .service(spec: pinned)).harms == ["removal db"])
+        #expect(stage.play(removal, .service(spec: service("pg", at: "/data"))).harms == ["removal db"])
         stage.deploy(Stage.service("other", volume: "one"))
         let emptied = stage.play(
             .remove(kind: .service, name: "other"), .service(spec: Stage.service("new", volume: "two")))

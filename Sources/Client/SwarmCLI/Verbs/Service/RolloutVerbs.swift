@@ -44,9 +44,10 @@ enum RolloutVerbs {
     }
 
     /// Returns the daemon's warnings.
-    static func rollBack(_ service: Service, to revision: UInt64, _ client: EngineClient) async throws -> [String] {
+    static func rollBack(_ service: Service, to revision: UInt64, _ invocation: Invocation) async throws -> [String] {
+        let query: Query = DataPreflight.query(invocation, adding: ["to": String(revision)])
         let answer: [UInt8] = try await CommandFailure.ifUnsupported("service rollback --to") { () throws(SwarmError) in
-            try await client.bytes(.post, path(service, "rollback"), ["to": String(revision)])
+            try await invocation.client.bytes(.post, path(service, "rollback"), query)
         }
         return try EngineClient.warnings(in: answer)
     }

@@ -7,7 +7,8 @@ import SwarmModel
 extension ServiceVerbs {
     static let create = Command(
         "create", "Create a new service", usage: "[OPTIONS] IMAGE [COMMAND] [ARG...]",
-        arguments: ArgumentCount(range: 1...Int.max, isWaived: namesOutsideAddresses), flags: ServiceFlags.create
+        arguments: ArgumentCount(range: 1...Int.max, isWaived: namesOutsideAddresses),
+        flags: ServiceFlags.create + [DataPreflight.flag]
     ) { invocation in
         let (client, flags) = (invocation.client, invocation.flags)
         var creation = ServiceCreation(
@@ -27,7 +28,7 @@ extension ServiceVerbs {
         } else {
             ImagePinning.complete(&spec.taskTemplate)
         }
-        let created = try await client.createService(spec, registryAuth: auth)
+        let created = try await client.createService(spec, query: DataPreflight.query(invocation), registryAuth: auth)
         if let doubt { invocation.console.complain(doubt) }
         for warning in created.warnings { invocation.console.complain(warning) }
         invocation.console.print(created.id)
@@ -43,7 +44,7 @@ extension ServiceVerbs {
 
     static let update = Command(
         "update", "Update a service", usage: "[OPTIONS] SERVICE", arguments: .exactly(1),
-        flags: ServiceFlags.update + [Rehearsal.dryRunFlag]
+        flags: ServiceFlags.update + [Rehearsal.dryRunFlag, DataPreflight.flag]
     ) { invocation in
         let (client, flags) = (invocation.client, invocation.flags)
         let name = invocation.arguments[0]
@@ -86,6 +87,8 @@ extension ServiceVerbs {
                 if let doubt { invocation.console.complain(doubt) }
                 return try await Rehearsal.dryRun([.service(spec: spec)], invocation)
             }
+            try await DataPreflight.run([(service.spec, spec)], invocation)
+            query = DataPreflight.query(invocation, adding: query)
             let warnings = try await ServiceUpdater.update(
                 service, to: spec, query: query, registryAuth: auth, using: client)
             for warning in [doubt].compactMap({ $0 }) + warnings { invocation.console.complain(warning) }

@@ -74,7 +74,7 @@ enum ServiceVerbs {
         arguments: .exactly(1),
         flags: [
             ServiceFlags.detach, ServiceFlags.quiet,
-            Flag("to", .uint, "Revision to roll back to, as listed by `service history`"),
+            Flag("to", .uint, "Revision to roll back to, as listed by `service history`"), DataPreflight.flag,
         ] + SuspectUpdate.flags
     ) { invocation in
         let name = invocation.arguments[0]
@@ -82,7 +82,7 @@ enum ServiceVerbs {
         if SuspectUpdate.flags.contains(where: { invocation.flag($0.name) != nil }) {
             guard try await SuspectUpdate.rollBack(service, invocation) else { return }
         } else if let revision = invocation.flag("to") {
-            let warnings = try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation.client)
+            let warnings = try await RolloutVerbs.rollBack(service, to: try GoNumber.uint(revision), invocation)
             for warning in warnings { invocation.console.complain(warning) }
         } else {
             try await rollBack(service, invocation)
@@ -97,15 +97,16 @@ enum ServiceVerbs {
     static func rollBack(
         _ service: Service, _ invocation: Invocation, query: Query = ["rollback": "previous"]
     ) async throws {
+        try await DataPreflight.run(rollingBack: service, invocation)
         let warnings = try await ServiceUpdater.update(
-            service, to: service.spec, query: query, using: invocation.client)
+            service, to: service.spec, query: DataPreflight.query(invocation, adding: query), using: invocation.client)
         if let warning = ServiceRestart.rollbackWarning(for: service) { invocation.console.complain(warning) }
         for warning in warnings { invocation.console.complain(warning) }
     }
 
     static let scale = Command(
         "scale", "Scale one or multiple replicated services", usage: "SERVICE=REPLICAS [SERVICE=REPLICAS...]",
-        arguments: .atLeast(1), flags: [ServiceFlags.detach]
+        arguments: .atLeast(1), flags: [ServiceFlags.detach, DataPreflight.flag]
     ) { invocation in
         var wanted: [(name: String, replicas: UInt64)] = []
         for argument in invocation.arguments {
@@ -122,11 +123,21 @@ enum ServiceVerbs {
                 throw CommandFailure("\(name): invalid replicas value \(value): \(error.message)")
             }
         }
+        var services: [String: Service] = [:]
+        var updates: [(old: ServiceSpec, new: ServiceSpec)] = []
+        for (name, replicas) in wanted {
+            // The loop below reports what is wrong with a service, or with the connection.
+            guard let service = try? await invocation.client.service(name) else { break }
+            services[name] = service
+            if let spec = try? scaling(service.spec, to: replicas) { updates.append((service.spec, spec)) }
+        }
+        try await DataPreflight.run(updates, invocation)
         var scaled: [(id: String, name: String)] = []
         var complaints: [String] = []
         for (name, replicas) in wanted {
             do {
-                let (id, count) = try await scaleOne(name, to: replicas, invocation)
+                let (id, count) = try await scaleOne(
+                    name, read: services.removeValue(forKey: name), to: replicas, invocation)
                 invocation.console.print("\(name) scaled to \(count)")
                 scaled.append((id: id, name: name))
             } catch {
@@ -145,11 +156,8 @@ enum ServiceVerbs {
         guard complaints.isEmpty else { throw CommandFailure(complaints.joined(separator: "\n")) }
     }
 
-    private static func scaleOne(
-        _ name: String, to replicas: UInt64, _ invocation: Invocation
-    ) async throws(SwarmError) -> (id: String, count: UInt64) {
-        let service = try await invocation.client.service(name)
-        var spec = service.spec
+    private static func scaling(_ old: ServiceSpec, to replicas: UInt64) throws(SwarmError) -> ServiceSpec {
+        var spec = old
         if spec.mode.replicatedJob != nil {
             spec.mode.replicatedJob?.totalCompletions = replicas
         } else if let partner = spec.options.sidecarOf, replicas > 1 {
@@ -160,7 +168,16 @@ enum ServiceVerbs {
         } else {
             spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: replicas))
         }
-        let warnings: [String] = try await ServiceUpdater.update(service, to: spec, using: invocation.client)
+        return spec
+    }
+
+    private static func scaleOne(
+        _ name: String, read: Service?, to replicas: UInt64, _ invocation: Invocation
+    ) async throws(SwarmError) -> (id: String, count: UInt64) {
+        let service: Service = if let read { read } else { try await invocation.client.service(name) }
+        let warnings: [String] = try await ServiceUpdater.update(
+            service, to: try scaling(service.spec, to: replicas), query: DataPreflight.query(invocation),
+            using: invocation.client)
         for warning in warnings { invocation.console.complain(warning) }
         // Autoscaling replaces a count outside its bounds, and warns.
         let stored: Service? = warnings.isEmpty ? nil : try? await invocation.client.service(service.id)

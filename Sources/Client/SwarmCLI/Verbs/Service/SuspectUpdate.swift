@@ -33,7 +33,8 @@ enum SuspectUpdate: Equatable {
             return false
         case .undo(let update, let target):
             // With `from`, the daemon refuses if a fix has arrived meanwhile.
-            let query: Query = ["to": String(target), "from": String(revisions.last?.number ?? 0)]
+            let query: Query = DataPreflight.query(
+                invocation, adding: ["to": String(target), "from": String(revisions.last?.number ?? 0)])
             let answer: [UInt8] = try await client.bytes(.post, RolloutVerbs.path(service, "rollback"), query)
             for warning in try EngineClient.warnings(in: answer) { console.complain(warning) }
             console.print("Undoing revision \(update.number): returning to revision \(target)")

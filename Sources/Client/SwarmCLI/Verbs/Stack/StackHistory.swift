@@ -73,7 +73,7 @@ extension StackVerbs {
                 default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
-            StackIntent.formatFlag, RollbackImages.flag, StackPreflight.safeFlag,
+            StackIntent.formatFlag, RollbackImages.flag, StackPreflight.safeFlag, DataPreflight.flag,
         ] + StackDeployment.flags
     ) { invocation in
         let intent = try await rollingBack(invocation)

@@ -41,7 +41,7 @@ enum StackVerbs {
         "deploy", "Deploy a new stack or update an existing stack", usage: "[OPTIONS] [STACK]",
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + StackDeployment.flags + [
-            StackIntent.formatFlag, StackPreflight.safeFlag,
+            StackIntent.formatFlag, StackPreflight.safeFlag, DataPreflight.flag,
             Flag("dry-run", .bool, "Only show the changes, like `stack plan`"),
         ]
     ) { invocation in

@@ -84,7 +84,10 @@ struct RehearsalRoutes: DaemonFeature {
                 rehearsal.warn(await feature.warnings(about: spec, rehearsedIn: rehearsal.store, api), about: step)
             }
         }
-        return rehearsal.finish()
+        let harms: [DataHarm] = rehearsal.dataHarms
+        let names: [String] = Set(harms.flatMap(\.volumes)).sorted()
+        guard !names.isEmpty else { return rehearsal.finish(harms) }
+        return rehearsal.finish(harms, given: await api.contents(ofVolumes: names, for: principal))
     }
 
     private static nonisolated func steps(of request: Request) async throws -> [RehearsalRequest.Step] {

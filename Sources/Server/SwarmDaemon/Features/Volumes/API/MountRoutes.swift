@@ -98,7 +98,10 @@ struct MountRoutes: Sendable {
         let foreign: Set<ObjectID> = Self.usersOfForeignVolumes(among: services, scope)
         services.removeAll { foreign.contains($0.id) }
         var paths: [String: [String]] = [:]
-        for service in services {
+        for index in services.indices {
+            let old: Service? = scope.store.services[services[index].id]
+            services[index].volumeSharing = VolumeSharing.decided(for: services[index], replacing: old, in: draft.store)
+            let service: Service = services[index]
             draft.put(.service(service))
             let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
             if paths[image] == nil { paths[image] = await imageVolumes(of: service.spec) }

@@ -1,0 +1,24 @@
+import EngineHTTP
+import NIOHTTP1
+import Store
+import SwarmCore
+import SwarmModel
+import SwarmNode
+
+extension ControlPlane {
+    /// Submits a client's creation, update or rollback of a service, unless it harms data without consent.
+    func submit(_ change: ControlRequest, for request: Request) async throws -> ControlResponse {
+        let text: String? = request.value(DataConsent.parameter)
+        let consent: DataConsent? = text.flatMap(DataConsent.init)
+        guard text == nil || consent != nil else {
+            throw SwarmError(.invalidArgument, "invalid \(DataConsent.parameter): use accept or refuse")
+        }
+        let store: ObjectStore = await snapshot()
+        let gate = DataGate(change, consent: consent, as: request.principal, in: store)
+        let names: [String] = gate.volumes
+        let found: VolumeContents =
+            names.isEmpty ? VolumeContents() : await contents(ofVolumes: names, for: request.principal)
+        if let refusal = gate.refusal(given: found) { throw APIError(.preconditionFailed, refusal) }
+        return try await submit(DataGate.forLeader(change, in: store), as: request.principal)
+    }
+}
