@@ -16,6 +16,7 @@ import Testing
         var services = ""
         var tasks = ""
         var volumes = ""
+        var status: [VolumeStatus] = []
 
         func inventory() throws -> SwarmInventory {
             let text = """
@@ -23,7 +24,16 @@ import Testing
                 "Nodes":[\(nodes)],"Networks":[\(networks)],"Configs":[\(configs)],"Secrets":[\(secrets)],
                 "Services":[\(services)],"Tasks":[\(tasks)],"LogDrivers":["json-file"],"Volumes":[\(volumes)]}
                 """
-            return try SwarmInventory(document: JSONValue(parsing: Array(text.utf8)))
+            var inventory = try SwarmInventory(document: JSONValue(parsing: Array(text.utf8)))
+            for one in status { inventory.volumeStatus[one.name] = one }
+            return inventory
+        }
+
+        mutating func fill(_ name: String, on node: String, generation: UInt64? = nil) {
+            var one = VolumeStatus(name: name, state: generation == nil ? .untracked : .new)
+            one.generation = generation
+            one.otherCopies = [.init(.init(name: name, copy: nil, stack: nil, isEmpty: false), node: node)]
+            status = [one]
         }
     }
 
@@ -161,6 +171,7 @@ import Testing
     mutating func `two swarms do not write to the same data`(mount: String, host: String, isSkipped: Bool) throws {
         (source.nodes, target.nodes, source.tasks) = (node("n1", "a"), node("n2", host), task(of: "db"))
         source.services = service("db", container: #","Mounts":[{\#(mount),"Target":"/data"}]"#)
+        target.fill("v", on: host)
         #expect(try plan().items.map(\.isSkipped) == [isSkipped])
         options.isSourceLive = false
         #expect(try lines() == ["create  service db"])
@@ -189,11 +200,40 @@ import Testing
         }
         source.services = service("db", container: #","Mounts":[\#(mounts.joined(separator: ","))]"#)
         target.volumes = #"{"Name":"done","Driver":"local"}"#
+        target.fill("done", on: "a")
         source.volumes = target.volumes + #",{"Name":"slot-1","Driver":"local"}"#
         let steps = try steps()
         #expect(steps.contains("Check that volume done") && !steps.contains("done:/data"))
         #expect(steps.contains("-v slot-1:/data:ro") && steps.contains("-v VOLUME:/data:ro"))
         #expect(steps.contains("anonymous volume at /0"))
+    }
+
+    @Test mutating func `a service waits for its volume, and starts where the data arrives`() throws {
+        (source.nodes, target.nodes, source.tasks) = (node("n1", "a"), node("n2", "b"), task(of: "db"))
+        let mount = #","Mounts":[{"Type":"volume","Source":"v","Target":"/data"}]"#
+        source.services = service("db", container: mount, spec: #""Mode":{"Replicated":{"Replicas":1}}"#)
+        #expect(try lines() == ["create  service db, which waits for the data of volume v"])
+        #expect(try steps().contains("swarmctl volume start-empty v"))
+        target.fill("v", on: "b")
+        #expect(try lines() == ["create  service db"])
+        target.fill("v", on: "b", generation: 1)
+        target.services = source.services
+        #expect(try lines() == ["adopt   volume v on b", "exists  service db"])
+    }
+
+    @Test(arguments: [
+        (#"{"Type":"volume","Source":"v","Target":"/data"}"#, "busybox", true), ("", "postgres", true),
+        (#"{"Type":"bind","Source":"/srv/db","Target":"/data"}"#, "postgres", true), ("", "redis", false),
+        (#"{"Type":"volume","Source":"v","Target":"/tmp"}"#, "busybox", false),
+    ])
+    mutating func `data that no task can wait for holds its service back`(mount: String, image: String, isHeld: Bool)
+        throws
+    {
+        (source.nodes, target.nodes, source.tasks) = (node("n1", "a"), node("n2", "b"), task(of: "db"))
+        source.services = service("db", container: #","Mounts":[\#(mount)]"#).replacing("busybox", with: image)
+        #expect(try plan().items.map(\.isSkipped) == [isHeld])
+        options.acceptsDataLoss = true
+        #expect(try lines() == ["create  service db"])
     }
 
     @Test mutating func `a global service differs from one with no replicas`() throws {
@@ -238,6 +278,7 @@ import Testing
             #expect(try steps().contains(text))
         }
         target.services = service("proxy", ports: port)
+        target.fill("v", on: "a")
         #expect(try lines() == ["skip    service web: service proxy already publishes port 80/tcp here"])
     }
 

@@ -18,7 +18,7 @@ struct MigrationExecutor {
         var failures = 0
         for item in plan.items {
             do {
-                if case .copy(let request) = item.outcome { try await send(request) }
+                if case .copy(let request) = item.outcome { try await send(request, for: item) }
                 invocation.console.print(item.line)
                 invocation.console.flush()
             } catch let error as SwarmError {
@@ -33,19 +33,33 @@ struct MigrationExecutor {
         return failures
     }
 
-    private mutating func send(_ request: MigrationPlan.Request) async throws {
+    private mutating func send(_ request: MigrationPlan.Request, for item: MigrationPlan.Item) async throws {
         switch request {
         case .addLabels(let nodeID, let labels): try await add(labels, to: nodeID)
         case .createNetwork(let body):
             ids.networks[body.Name ?? ""] = try await client.create("/networks/create", body: body).id
         case .createConfig(let spec): ids.configs[spec.name] = try await client.create("/configs/create", body: spec).id
+        case .adoptVolume(let node): _ = try await client.changeVolume(item.name, "adopt", VolumeRequest(node: node))
         case .createService(let named):
             let spec = try PortableService.resolved(named, with: ids)
+            for name in item.awaitedVolumes { try await expect(name) }
             let image = spec.taskTemplate.containerSpec?.image ?? ""
             let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
-            for warning in try await client.createService(spec, registryAuth: auth).warnings {
+            let consent: Query = invocation.isOn(DataConsent.flag) ? DataPreflight.query(invocation) : [:]
+            for warning in try await client.createService(spec, query: consent, registryAuth: auth).warnings {
                 invocation.console.complain("service \(spec.name): \(warning)")
             }
+        }
+    }
+
+    /// Makes the volume's services wait until a user adopts its data, or starts it empty.
+    private func expect(_ name: String) async throws(SwarmError) {
+        do { _ = try await client.changeVolume(name, "expect", VolumeRequest()) } catch {
+            guard error.code != .unavailable else { throw error }
+            throw SwarmError(
+                error.code,
+                "it cannot wait for the data of volume \(name) (\(error.message)). Copy that as the steps say, and "
+                    + "repeat the migration")
         }
     }
 

@@ -4,12 +4,14 @@ package import SwarmModel
 
 /// What a migration does with each object, and what it leaves to the user.
 package struct MigrationPlan: Sendable {
-    package enum Kind: String, Sendable { case node, network, config, secret, service }
+    package enum Kind: String, Sendable { case node, network, config, secret, volume, service }
 
     package enum Request: Sendable {
         case addLabels(nodeID: String, [String: String])
         case createNetwork(NetworkBody)
         case createConfig(ConfigSpec)
+        /// Lets the services that wait for the volume start on that node.
+        case adoptVolume(node: String)
         /// The specification is in the form of `PortableService`.
         case createService(ServiceSpec)
     }
@@ -25,6 +27,8 @@ package struct MigrationPlan: Sendable {
         package var kind: Kind
         package var name: String
         package var outcome: Outcome
+        /// A service starts no task before these volumes have their data.
+        package var awaitedVolumes: [String] = []
 
         package var isSkipped: Bool { if case .skip = outcome { true } else { false } }
 
@@ -32,6 +36,9 @@ package struct MigrationPlan: Sendable {
             switch outcome {
             case .copy(.addLabels(_, let labels)):
                 "label   node \(name): \(labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ", "))"
+            case .copy(.adoptVolume(let node)): "adopt   volume \(name) on \(node)"
+            case .copy where !awaitedVolumes.isEmpty:
+                "create  service \(name), which waits for the data of volume \(MigrationAdvice.list(awaitedVolumes))"
             case .copy: "create  \(kind.rawValue) \(name)"
             case .exists: "exists  \(kind.rawValue) \(name)"
             case .skip(let reason): "skip    \(kind.rawValue) \(name): \(reason)"
@@ -57,6 +64,7 @@ package struct MigrationOptions: Sendable {
     /// Host names in the target, by host name in the source.
     package var nodeNames: [String: String] = [:]
     package var allowsSharedData = false
+    package var acceptsDataLoss = false
     package var sendsRegistryAuth = false
     /// False for a saved file, whose tasks may have stopped long ago.
     package var isSourceLive = true

@@ -3,7 +3,7 @@ import SwarmClient
 package import SwarmCore
 import SwarmModel
 
-/// Decides what to copy from one swarm to another. It never plans to change or remove an object of the target.
+/// Decides what to copy from one swarm to another. It never plans to replace or remove an object of the target.
 package struct MigrationPlanner {
     /// Docker writes its allocation into this option.
     private static let allocatedOption = "com.docker.network.driver.overlay.vxlanid_list"
@@ -13,6 +13,8 @@ package struct MigrationPlanner {
     private let options: MigrationOptions
     private let matching: NodeMatching
     private var plan = MigrationPlan()
+    /// The volumes that `planArrivals` has looked at.
+    private var arrivedVolumes: Set<String> = []
     /// The target's nodes with the labels that the plan adds.
     private var labelledNodes: [Node]
 
@@ -66,8 +68,12 @@ package struct MigrationPlanner {
         var pending: [Service] = []
         for (service, spec) in services {
             let outcome = outcome(of: service, spec)
+            planArrivals(for: service)
             plan.add(.service, spec.name, outcome)
-            if case .copy(.createService(let copy)) = outcome { checkPlacement(of: copy) }
+            if case .copy(.createService(let copy)) = outcome {
+                plan.items[plan.items.count - 1].awaitedVolumes = missingData(of: service, as: copy).awaited
+                checkPlacement(of: copy)
+            }
             if target.service(named: spec.name) == nil { pending.append(service) }
         }
         plan.steps += advice.steps(for: pending)
@@ -230,7 +236,25 @@ package struct MigrationPlanner {
                 "both swarms would write to \(data). Use --save, remove the service from the source and migrate from "
                     + "the file, or use --allow-shared-data")
         }
+        let blocking: [String] = options.acceptsDataLoss ? [] : missingData(of: service, as: spec).blocking
+        if !blocking.isEmpty {
+            reasons.append(
+                "it would start without the data of \(MigrationAdvice.list(blocking)). Copy that as the steps say. "
+                    + "To start it with what the nodes here have, use --service \(spec.name) --\(DataConsent.flag)")
+        }
         return reasons.isEmpty ? .copy(.createService(spec)) : .skip(reasons.joined(separator: "; "))
+    }
+
+    private func missingData(of service: Service, as copy: ServiceSpec) -> MissingData {
+        var labelled: SwarmInventory = target
+        labelled.nodes = labelledNodes
+        return MissingData(of: service, as: copy, from: source, to: labelled)
+    }
+
+    private mutating func planArrivals(for service: Service) {
+        for name in MissingData.volumes(of: service) where arrivedVolumes.insert(name).inserted {
+            if let node = target.arrival(ofVolume: name) { plan.add(.volume, name, .copy(.adoptVolume(node: node))) }
+        }
     }
 
     private func isAvailable(_ kind: MigrationPlan.Kind, _ name: String) -> Bool {

@@ -1,3 +1,4 @@
+package import APITypes
 import FoundationEssentials
 import SwarmClient
 package import SwarmCore
@@ -32,6 +33,8 @@ package struct SwarmInventory: Sendable {
     package var logDrivers: [String] = []
     /// The driver and options of each volume on the queried node.
     package var volumes: [String: Driver] = [:]
+    /// What all nodes have under each name. Only a target tells that.
+    package var volumeStatus: [String: VolumeStatus] = [:]
     /// The names of the running containers on the queried node that belong to no service.
     package var standaloneContainers: [String] = []
     /// By service name, the fields that are set but that swarmd's specification does not have.

@@ -27,6 +27,11 @@ struct VolumeMigration {
             let nodes = source.tasks(of: service).compactMap(source.node(of:))
             let staysOnItsHosts = !nodes.isEmpty && nodes.allSatisfy { target.nodes.contains(where: $0.isSameMachine) }
             steps += missingDefinitions(of: service).map(definitionStep)
+            for path in MissingData(of: service, as: service.spec, from: source, to: target).unnamedPaths {
+                steps.append(
+                    "Service \(service.spec.name) has data in an unnamed volume at \(path), which ends with its task. "
+                        + "Save it with `docker cp` or a dump, and load it once the service runs here.")
+            }
             for mount in source.mounts(of: service) {
                 switch SharedData.storage(of: mount) {
                 case .localVolume:
@@ -40,8 +45,8 @@ struct VolumeMigration {
                     steps.append("Run the volume plugin \(driver) on the nodes. Managed plugins are not supported.")
                 case .none where mount.type == "volume" && (mount.source ?? "").isEmpty:
                     steps.append(
-                        "The anonymous volume at \(mount.mountPoint) of service \(service.spec.name) starts empty, as "
-                            + "it does for every new task. Save what you need from it with `docker cp`.")
+                        "The anonymous volume at \(mount.mountPoint) of service \(service.spec.name) is not copied. "
+                            + "Save what you need from it with `docker cp`.")
                 default: continue
                 }
             }
@@ -79,16 +84,16 @@ struct VolumeMigration {
 
     private func copyStep(_ name: String, hosts: Set<String>) -> String {
         let place = hosts.isEmpty ? "each node that has it" : MigrationAdvice.list(Array(hosts))
-        if target.volumes[name] != nil {
-            return "Check that volume \(name) has the current data on \(place). This manager has it already."
+        if target.copies(ofVolume: name) > 0, !name.contains("{{") {
+            return "Check that volume \(name) has the current data on \(place). This swarm has it already."
         }
         let isTemplate = name.contains("{{")
         let word = isTemplate ? "VOLUME" : name
         let (read, write) = (MigrationAdvice.command([word + ":/data:ro"]), MigrationAdvice.command([word + ":/data"]))
         let subject = isTemplate ? "each volume made from \(name)" : "volume \(name)"
-        var step = "Copy the data of \(subject) on \(place) while no task uses it, unless you have done so. "
-        step += "A service that starts here before that gets an empty volume: then remove the service and that volume "
-        step += "here (`swarmctl volume status` shows its node), copy, and repeat the migration."
+        var step = "Copy the data of \(subject) on \(place) while no task uses it. Then repeat the migration, "
+        step += "which starts its services on that node. If a service waits here, `swarmctl volume start-empty "
+        step += "\(word)` starts it without the data."
         if !isTemplate, source.volumes[name] == nil {
             step += " If `docker volume inspect` shows options or a plugin there, create it the same way instead."
         }

@@ -1,9 +1,10 @@
+import APITypes
 import SwarmClient
 import SwarmCore
 
 /// `swarmctl migrate`.
 enum Migrate {
-    /// The exit status when objects were skipped and none failed.
+    /// The exit status when objects were skipped or wait for their data, and none failed.
     private static let incompleteStatus: Int32 = 2
 
     private static let nodePair = FlagKind.list { text throws(SwarmError) in
@@ -24,6 +25,7 @@ enum Migrate {
             Flag("node", nodePair, "Use node NEW in place of the source's node OLD (OLD=NEW)"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("allow-shared-data", .bool, "Start services that write to storage that the source still uses"),
+            DataPreflight.flag,
         ]
     ) { invocation in
         guard let origin = invocation.flag("from"), !origin.isEmpty else {
@@ -44,7 +46,12 @@ enum Migrate {
         options.allowsSharedData = invocation.isOn("allow-shared-data")
         options.sendsRegistryAuth = invocation.isOn("with-registry-auth")
         options.isSourceLive = host != nil
-        let target = try SwarmInventory(document: try await InventoryReader.read(invocation.client))
+        options.acceptsDataLoss = invocation.isOn(DataPreflight.flag.name)
+        var target = try SwarmInventory(document: try await InventoryReader.read(invocation.client))
+        if source.services.contains(where: { !MissingData.volumes(of: $0).isEmpty }) {
+            let all: [VolumeStatus] = try await invocation.client.volumeStatus().volumes
+            for status in all { target.volumeStatus[status.name] = status }
+        }
         try await carryOut(try MigrationPlanner.plan(from: source, to: target, options: options), target, invocation)
     }
 
@@ -117,7 +124,8 @@ enum Migrate {
         let rest = "\(plan.items.count - copied - skipped) already here, \(skipped) skipped"
         guard !isDryRun else { return console.print("\nDry run: \(copied) to copy, \(rest). Nothing was changed.") }
         console.print("\n\(copied - failed) copied, \(rest), \(failed) failed.")
-        if failed > 0 || skipped > 0 { throw CommandFailure("", status: failed > 0 ? 1 : incompleteStatus) }
+        let waits: Bool = plan.items.contains { !$0.awaitedVolumes.isEmpty }
+        if failed > 0 || skipped > 0 || waits { throw CommandFailure("", status: failed > 0 ? 1 : incompleteStatus) }
     }
 
     private static func print(steps: [String], _ console: Console) {

@@ -55,6 +55,10 @@ enum VolumeAPIRoutes {
         }
         on("start-empty", fields: ["Node"]) { try await $0.startEmpty($1) }
         on("adopt", fields: ["Node"]) { try await $0.adopt($1) }
+        router.on(.POST, "/swarmd/volumes/{name}/expect", access: .operator) { request in
+            _ = try await body(of: request, fields: []) as VolumeRequest
+            return try .report(await actions(request, api).expect())
+        }
         on("cancel", fields: []) { try await $0.cancel($1) }
         router.on(.DELETE, "/swarmd/volumes/{name}/copies/{id}", access: .operator, stacks: .filtered) { request in
             let stack: String? = try await actions(request, api).discard(request.capture("id"))
