@@ -35,7 +35,8 @@ package protocol ContainerRuntime: TaskLogs, DeviceSource {
     /// - Parameter signal: nil is its own stop signal.
     func stop(_ containerID: String, signal: String?, gracePeriod: Duration?) async throws(SwarmError)
     func kill(_ containerID: String, signal: String) async throws(SwarmError)
-    /// Removes record, file system, anonymous volumes and logs; kills first when `force`.
+    /// Removes record, file system, anonymous volumes and logs; kills first when `force`. The volumes that a service's
+    /// task has written to stay.
     func remove(_ containerID: String, force: Bool) async throws(SwarmError)
     /// As above; `keepsVolumes` leaves its anonymous volumes to whoever wants them.
     func remove(_ containerID: String, force: Bool, keepsVolumes: Bool) async throws(SwarmError)
@@ -169,6 +170,19 @@ package struct ContainerRequest: Sendable, Equatable {
     package var serviceName: String?
     package var nodeName: String?
     package var healthProbe: HealthProbe?
+    /// The unnamed volumes that the task's slot has, by their normalized paths in the container.
+    package var slotVolumes: [String: SlotVolume] = [:]
+    /// A job's unnamed volumes end with its task.
+    package var isJob: Bool = false
+
+    /// A volume that the container gets in place of a new unnamed one.
+    package struct SlotVolume: Sendable, Equatable {
+        package var name: String
+        /// Why the node does not have it. That fails only a container that would get the volume.
+        package var refusal: SwarmError?
+
+        package init(name: String) { self.name = name }
+    }
 
     package enum NetworkMode: Sendable, Equatable { case namespace(path: String), host, none }
 
@@ -250,6 +264,8 @@ package struct ContainerInfo: Sendable {
     /// `80/tcp`: what its image exposes.
     package var imagePorts: [String] = []
     package var mounts: [ContainerMount] = []
+    /// What the node has seen at the mounts of a task's container.
+    package var mountFindings: [MountFinding] = []
     /// Execs that run or wait to be started.
     package var execIDs: [String] = []
     /// Empty on a host without AppArmor.
@@ -300,6 +316,8 @@ package enum ContainerEvent: Sendable, Equatable {
     case execEnded(containerID: String, execID: String, exitCode: Int)
     /// `.starting` comes before the container's start and says that there is a check at all.
     case health(containerID: String, HealthStatus, output: String)
+    /// ``ContainerInfo/mountFindings`` have changed. The last change comes before the exit.
+    case mounts(containerID: String, [MountFinding])
     /// The runtime itself was lost and is back: every state must be read again with `containers()`.
     case runtimeRestarted
 }
@@ -441,6 +459,8 @@ package struct VolumeInfo: Sendable, Equatable {
     package var options: [String: String]
     /// `global` if all nodes see the same volume.
     package var scope = "local"
+    /// An unnamed volume that a task's slot has, or may still get.
+    package var belongsToSlot: Bool = false
 
     package init(
         name: String, driver: String, mountpoint: String, createdAt: Timestamp, labels: [String: String],

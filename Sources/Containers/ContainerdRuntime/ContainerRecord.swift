@@ -54,6 +54,14 @@ struct ContainerRecord: Codable, Sendable {
     var imagePorts: [String]?
     /// The name of its runtime; nil is runc.
     var runtime: String?
+    /// The names of ``ContainerRequest/slotVolumes``. Unlike ``anonymousVolumes``, they never go with it.
+    var slotVolumes: [String: String]?
+    /// As ``ContainerRequest/isJob``. Nil in older records.
+    var isJob: Bool?
+    /// Nil unless it is a task's container with a mount that may hold data.
+    var mountHistory: MountHistory?
+    /// A volume has another name than in containerd's record.
+    var hasRenamedVolume: Bool?
 
     /// Anonymous volumes that cover another mount at the same path, as an earlier swarmd made for `VOLUME /db/` and a
     /// mount at `/db`. They hold the data that was meant for that mount.
@@ -136,6 +144,7 @@ struct ContainerRecord: Codable, Sendable {
         (info.startedAt, info.finishedAt) = (startedAt, finishedAt)
         (info.arguments, info.environment) = (arguments, environment)
         info.mounts = mounts ?? []
+        info.mountFindings = mountHistory?.reported ?? []
         // Its process has "/" where nobody has said anything.
         let began = process?.cwd == "/" ? nil : process?.cwd
         info.workingDirectory = [spec.dir, imageDirectory, began].compactMap { $0 }.first { !$0.isEmpty } ?? ""
@@ -159,6 +168,7 @@ struct ContainerRecord: Codable, Sendable {
             labels: labels, network: network)
         (request.standalone, request.taskHost, request.healthProbe) = (standalone, taskHost, healthProbe)
         (request.logDriver, request.logOptions) = (logDriver ?? "", logOptions ?? [:])
+        request.slotVolumes = (slotVolumes ?? [:]).mapValues(ContainerRequest.SlotVolume.init)
         return request
     }
 

@@ -19,7 +19,8 @@ extension ContainerdRuntimeService {
         guard !table[request.id].isCreating else {
             throw SwarmError(.conflict, "container \(request.id) is being created already")
         }
-        guard table[request.id].beginCreation(volumes: (request.spec.mounts ?? []).compactMap(\.source)) else { return }
+        let volumes = (request.spec.mounts ?? []).compactMap(\.source) + request.slotVolumes.values.map(\.name)
+        guard table[request.id].beginCreation(volumes: volumes) else { return }
         do throws(SwarmError) {
             try RequestCheck.check(request, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
             let host = request.host
@@ -30,6 +31,7 @@ extension ContainerdRuntimeService {
                 whole.spec.initProcess = true
             }
             try await make(whole)
+            await takeFirstLook(at: request.id)
         } catch {
             // Docker would create a task's container, and its start would fail.
             let isDeferred = error.reason == .startFailure && request.standalone == nil
@@ -69,9 +71,14 @@ extension ContainerdRuntimeService {
         if HealthSettings(healthcheck, probe: request.healthProbe) != nil {
             broadcast(.health(containerID: request.id, .starting, output: ""))
         }
-        let planned = try MountPlan.mounts(
-            requested: request.spec.mounts ?? [], imageVolumes: Array((image.configuration.volumes ?? [:]).keys))
-        let anonymous = planned.compactMap { Self.anonymousVolumeName(for: $0, of: request.id) }
+        let imageVolumes = (image.configuration.volumes ?? [:]).keys.map(ContainerPath.normalized).sorted()
+        var planned = try MountPlan.mounts(
+            requested: request.spec.mounts ?? [], imageVolumes: imageVolumes, files: request.files.map(\.path))
+        let claimed = try await claimedVolumes(of: request, among: planned, imageID: image.id)
+        let subdirectories = MountPlan.subdirectories(among: planned, of: request, claimed: Set(claimed.keys))
+        planned.removeAll { subdirectories[$0.mountPoint] != nil }
+        let anonymous = planned.filter { claimed[$0.mountPoint] == nil }
+            .compactMap { Self.anonymousVolumeName(for: $0, of: request.id) }
         table[request.id].reserve(volumes: anonymous)
         var staging: Task<SwarmError?, Never>?
         do throws(SwarmError) {
@@ -86,7 +93,9 @@ extension ContainerdRuntimeService {
             } catch { throw RequestCheck.startFailure(error.message, underlying: error) }
             try mounts.writeMarkerFiles()
             if request.hasIdentity { try identityDirectory(of: request.id).create(uid: user.uid, gid: user.gid) }
-            let resolved = try await taskMounts(planned, of: request, lower: mounts.lowerDirectories)
+            let resolved = try await taskMounts(
+                planned, claimed: claimed, of: request, imageID: image.id, lower: mounts.lowerDirectories)
+            try await seed(subdirectories, in: resolved, lower: mounts.lowerDirectories)
             var specification = try SpecificationBuilder(
                 request: ControlGroupSupport.supported(request), image: image.configuration, user: user,
                 cgroupParent: configuration.cgroupParent,
@@ -109,6 +118,8 @@ extension ContainerdRuntimeService {
                 stopSignal: request.spec.stopSignal ?? image.configuration.stopSignal ?? "SIGTERM",
                 createdAt: Timestamp(nanoseconds: ImageService.wallClock()), spec: request.spec)
             record.anonymousVolumes = anonymous
+            if !request.slotVolumes.isEmpty { record.slotVolumes = request.slotVolumes.mapValues(\.name) }
+            if request.isJob { record.isJob = true }
             if edits != nil, request.standalone != nil { record.deviceBaseline = specification.baseline }
             if let edits { try specification.apply(edits) }
             // After the record has its environment, which clients can inspect.
@@ -126,6 +137,7 @@ extension ContainerdRuntimeService {
             record.taskHost = request.taskHost
             (record.stack, record.serviceName, record.nodeName) = (request.stack, request.serviceName, request.nodeName)
             record.runtime = runtime.name == NodeRuntimes.runc ? nil : runtime.name
+            record.mountHistory = await mountHistory(of: record, imageVolumes: imageVolumes)
             try LogStore.check(record)
             logStore.open(record)
             try await createContainer(request.id, image: image, runtime: runtime, specification)
@@ -145,6 +157,8 @@ extension ContainerdRuntimeService {
             }
             if let failure = await staging?.value { throw failure }
             try recordFiles.commit(request.id)
+            // runc has created its mount points by now.
+            record.mountHistory?.since = Self.wallTime()
             table[request.id].created(record)
         } catch {
             _ = await staging?.value
@@ -233,6 +247,7 @@ extension ContainerdRuntimeService {
         defer { if record.isOneOff, table[containerID].pid == nil { endAttachments(of: containerID) } }
         let pid = try await startProcess(of: containerID)
         watchHealth(of: containerID)
+        scheduleLooks(at: containerID)
         return pid
     }
 
@@ -411,6 +426,7 @@ extension ContainerdRuntimeService {
         }
         hasGarbage = true
         if !(taskIsGone && recordIsGone && snapshotIsGone) { hasLeftovers = true }
+        await takeLastLook(at: id)?.value
         forgetHealth(of: id)
         // Nothing suspends from here until the files are gone, so no other call sees a half-removed container.
         let (removed, sessions) = (table[id].remove(), execs.removeAll(of: id))
@@ -421,7 +437,7 @@ extension ContainerdRuntimeService {
         }
         logStore.remove(id)
         releaseVolumes((removed.record?.mounts ?? []).map(\.name), of: id)
-        removeVolumes(removed.record?.anonymousVolumes ?? [], of: id)
+        if let record = removed.record { leaveVolumes(of: record) }
         unsafe umount2(secretDirectory(of: id), Int32(MNT_DETACH))
         sharedNamespaces.remove(id)
         for path in [

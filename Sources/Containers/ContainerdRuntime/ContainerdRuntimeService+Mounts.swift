@@ -20,8 +20,10 @@ extension ContainerdRuntimeService {
     }
 
     /// Resolves the mounts that ``MountPlan`` has planned, and adds the secrets and configs.
+    ///
+    /// `claimed` has the names of the unnamed volumes that the task's slot has, by path.
     func taskMounts(
-        _ planned: [Mount], of request: ContainerRequest, lower: [String]
+        _ planned: [Mount], claimed: [String: String], of request: ContainerRequest, imageID: String, lower: [String]
     ) async throws(SwarmError) -> [ResolvedMount] {
         var mounts: [ResolvedMount] = []
         for mount in planned {
@@ -35,8 +37,9 @@ extension ContainerdRuntimeService {
             case "tmpfs": mounts.append(Self.temporaryMount(mount, target))
             case "volume":
                 let anonymous = Self.anonymousVolumeName(for: mount, of: request.id)
-                let name = anonymous ?? mount.source ?? ""
-                mounts.append(try await volumeMount(name, isAnonymous: anonymous != nil, mount, request, lower: lower))
+                let name = claimed[target] ?? anonymous ?? mount.source ?? ""
+                let owner = anonymous == nil ? nil : SlotLabels(request, imageID: imageID, stack: request.stack)
+                mounts.append(try await volumeMount(name, unnamedOf: owner, mount, request, lower: lower))
             case let type:
                 throw SwarmError(
                     .invalidArgument, "invalid mount config for type \"\(type)\": not supported here")

@@ -64,6 +64,7 @@ extension ContainerdRuntimeService {
             try await remountVolume(mount, for: id)
             _ = try Self.source(of: mount)
         }
+        try await followRenamedVolumes(of: record)
         try await renewDevices(of: record)
         try await appArmor.prepare(record.process?.apparmorProfile)
         // It may have been removed meanwhile, and nothing would release what is opened here.

@@ -7,12 +7,15 @@ import SwarmModel
 
 /// Volumes of this node: directories, made on first use, that may be mounts of something else.
 extension ContainerdRuntimeService {
+    /// `owner` is nil for a named volume.
     func volumeMount(
-        _ name: String, isAnonymous: Bool = false, _ mount: Mount, _ request: ContainerRequest, lower: [String]
+        _ name: String, unnamedOf owner: SlotLabels?, _ mount: Mount, _ request: ContainerRequest, lower: [String]
     ) async throws(SwarmError) -> ResolvedMount {
         let target = mount.mountPoint
         let access = try ReadOnlyMount.options(for: mount)
-        var labels = isAnonymous ? [VolumeRecord.anonymousLabel: ""] : mount.volumeOptions?.labels ?? [:]
+        let isAnonymous = owner != nil
+        var labels = owner?.labels(at: target) ?? mount.volumeOptions?.labels ?? [:]
+        if isAnonymous { labels[VolumeRecord.anonymousLabel] = "" }
         let driver = mount.volumeOptions?.driverConfig ?? request.host.volumeDriver.map { Driver(name: $0) }
         var plugin = try await plugin(for: name, driver, isNew: isAnonymous)
         if let rule = request.volumeRule, !isAnonymous, rule.covers(name) {
@@ -54,6 +57,21 @@ extension ContainerdRuntimeService {
             specification: .init(
                 destination: target, type: "bind", source: place, options: ["rbind"] + access),
             description: description)
+    }
+
+    /// Fills the subdirectories that stand for an image's volumes. See ``MountPlan/subdirectories(among:of:claimed:)``.
+    func seed(
+        _ subdirectories: [String: String], in mounts: [ResolvedMount], lower: [String]
+    ) async throws(SwarmError) {
+        for (path, parent) in subdirectories.sorted(by: { $0.key < $1.key }) {
+            guard let mount = mounts.compactMap(\.description).first(where: { $0.destination == parent }) else {
+                continue
+            }
+            let name = mount.name.isEmpty ? mount.source : mount.name
+            let volume = VolumePreparation(name: name, path: mount.part ?? mount.source, logger: logger)
+            let seed = try seed(at: path, lower: lower)
+            try await prepare(volume) { () throws(SwarmError) in try volume.seedSubdirectory(from: seed, in: parent) }
+        }
     }
 
     /// Runs `body` off this actor, for one container of the volume at a time.

@@ -34,6 +34,10 @@ package actor ContainerdRuntimeService {
     /// Kept up by events, so that looking at a container asks nobody.
     var table = ContainerTable()
     var execs = ExecTable()
+    var mountLooks: [String: MountLooks] = [:]
+    let writeWatch = WriteWatch()
+    /// Yields when a removed task has left a volume to ``LeftVolumes``.
+    package nonisolated let leftVolumeNews = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     var writerHolds: [String: WriterHold] = [:]
     var leaseGuards = LeaseGuards()
     /// Stopped containers whose records cannot be read. They are not listed, and their files are kept.
@@ -105,7 +109,7 @@ package actor ContainerdRuntimeService {
         if let supervisor { try await supervisor.start() }
         if let socket = configuration.containerdSocket { try await checkForeign(socket) }
         listener = Task { await self.listen() }
-        monitoring = [Task { await monitor.run() }]
+        monitoring = [Task { await monitor.run() }, Task { await followWrites() }]
         let isComplete = try await adopt()
         logStore.forwarders.recoverBuffers()
         isAdopted = true
@@ -143,6 +147,8 @@ package actor ContainerdRuntimeService {
     /// Containers stay; `everything` removes them and ends containerd.
     package func shutdown(everything: Bool) async {
         if everything { for id in table.identifiers(where: { $0.record != nil }) { await discard(id) } }
+        await stampWatchedMounts()
+        for looks in mountLooks.values { looks.schedule?.cancel() }
         if configuration.pump == nil { pump.stop(hasSuccessor: false) }
         logStore.forwarders.shutdown(removesBuffers: everything)
         listener?.cancel()
@@ -196,6 +202,7 @@ package actor ContainerdRuntimeService {
             }
         }
         releaseEndedTasks()
+        await adoptMounts(of: records)
         return listed?.values.allSatisfy { $0.status != .unknown } ?? false
     }
 
@@ -371,7 +378,7 @@ package actor ContainerdRuntimeService {
         stepHealth(of: id, .suspended)
         logStore[id]?.finish()
         endAttachments(of: id)
-        if let event { broadcast(event) }
+        if let event { broadcast(exit: event, of: id) }
         releaseEndedTasks()
     }
 
@@ -402,6 +409,7 @@ package actor ContainerdRuntimeService {
             await resynchronize()
             releaseEndedTasks()
             unmountPluginVolumes()
+            await stampWatchedMounts()
             beats += 1
             if hasLeftovers || beats % Self.sweepBeats == 0 {
                 // The search for shims reads every process of the machine.

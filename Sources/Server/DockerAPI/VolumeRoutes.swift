@@ -80,7 +80,7 @@ extension EngineRoutes {
         let named = local.filter { $0.labels["com.docker.volume.anonymous"] == nil }.map(\.name)
         // A service without a task here may still come back for its data.
         let needed = Set(try await node.volumesNamedByServices(among: named))
-        for volume in local where !needed.contains(volume.name) {
+        for volume in local where !needed.contains(volume.name) && !volume.belongsToSlot {
             guard kept.isEmpty || !Lookup.matches(volume.labels, kept),
                 await node.volumes.volumeUsers(volume.name).isEmpty
             else { continue }

@@ -1,3 +1,4 @@
+import Ports
 import SwarmCore
 import SwarmModel
 import Testing
@@ -13,6 +14,25 @@ import Testing
 
     @Test func `two spellings of an image's volume give one volume`() throws {
         #expect(try MountPlan.mounts(requested: [], imageVolumes: ["/db/", "/db"]).map(\.target) == ["/db"])
+    }
+
+    @Test func `a secret replaces the image's volume`() throws {
+        #expect(try MountPlan.mounts(requested: [], imageVolumes: ["/etc/a.crt"], files: ["/etc//a.crt"]).isEmpty)
+    }
+
+    @Test func `an image's volume is a subdirectory only of a mount that keeps a task's files`() throws {
+        var spec = ContainerSpec()
+        spec.mounts = [
+            Mount(source: "data", target: "/a"), Mount(type: "tmpfs", target: "/a/t"),
+            Mount(type: "bind", source: "/srv", target: "/b"), Mount(source: "data", target: "/r", readOnly: true),
+        ]
+        let request = ContainerRequest(id: "c", name: "c", image: "i", spec: spec)
+        let planned = try MountPlan.mounts(
+            requested: spec.mounts ?? [],
+            imageVolumes: ["/a/x", "/a/x/y", "/a/t/x", "/ab", "/ab/x", "/b/x", "/b/old", "/b/old/x", "/r/x"])
+        #expect(
+            MountPlan.subdirectories(among: planned, of: request, claimed: ["/b/old"])
+                == ["/a/x": "/a", "/a/x/y": "/a", "/b/x": "/b"])
     }
 
     @Test func `two mounts at one path are rejected`() {

@@ -1,5 +1,6 @@
 import Execution
 import Logging
+import Ports
 import SwarmCore
 import SwarmModel
 import Testing
@@ -51,6 +52,33 @@ import Testing
         #expect(copies.oldCopies().count == 1 && old.generation == 1 && old.expiresAt == nil)
         #expect(try copies.report(at: now).held == ["data": .init(next, stack: "shop")])
         #expect(throws: refusal) { try start(first, .existing) }
+    }
+
+    @Test(arguments: LeftVolumes.Kind.allCases)
+    func `a left volume becomes an old copy, which a late claim brings back`(kind: LeftVolumes.Kind) throws {
+        let labels = [VolumeRecord.anonymousLabel: "", SlotLabels.service: "db", SlotLabels.slot: "2"]
+        try copies.volumes.make("unnamed", VolumeRecord(labels: labels, options: [:]), nil)
+        scratch.shell("echo two >unnamed/_data/rows")
+        #expect(copies.volumes.info("unnamed")?.belongsToSlot == false)
+        for name in ["unnamed", "data"] { try copies.left.add(name, as: kind) }
+        #expect(copies.volumes.info("unnamed")?.belongsToSlot == true)
+        for (name, kind) in copies.left.all { try copies.settle(left: name, as: kind, at: now) }
+        let old = try #require(copies.oldCopies().first)
+        #expect(copies.oldCopies().count == 1 && copies.left.all.isEmpty)
+        #expect(old.service == "db" && old.slot == 2 && (old.expiresAt != nil) == (kind == .cache))
+        var claim = VolumeClaim(name: "unnamed", copy: first, origin: .existing)
+        claim.path = "/data"
+        try copies.satisfy(claim, isStarting: true, at: now)
+        #expect(scratch.shell("cat unnamed/_data/rows") == "two" && copies.oldCopies().isEmpty)
+        #expect(copies.volumes.info("unnamed")?.belongsToSlot == true)
+    }
+
+    @Test func `a renamed volume keeps its files and loses its marker`() throws {
+        #expect(copies.canRename("data", to: "data.2") && !copies.canRename("other", to: "data.2"))
+        try copies.rename("data", to: "data.2")
+        #expect(scratch.shell("cat data.2/_data/rows") == "one" && !copies.hasMarker("data.2"))
+        scratch.shell("mkdir -p data/_data")
+        #expect(!copies.canRename("data", to: "data.2"))
     }
 
     @Test func `a crash between the two renames is completed`() throws {

@@ -124,6 +124,10 @@ package struct VolumeInventory: Sendable, Equatable, Codable {
         package var expiresAt: Timestamp?
         package var path: String
         package var bytes: Int64?
+        /// For an unnamed volume: the service's name, the slot unless the service is global, and the container's path.
+        package var service: String?
+        package var slot: Int?
+        package var mountPath: String?
 
         package init(id: String, name: String, setAsideAt: Timestamp, path: String) {
             (self.id, self.name, self.setAsideAt, self.path) = (id, name, setAsideAt, path)

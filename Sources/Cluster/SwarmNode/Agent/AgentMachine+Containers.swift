@@ -24,6 +24,10 @@ extension AgentMachine {
         var spec = try template.expand(task.spec.containerSpec ?? ContainerSpec())
         let claimed = task.genericEnvironment
         if !claimed.isEmpty { spec.env = (spec.env ?? []) + claimed }
+        for (index, mount) in (spec.mounts ?? []).enumerated() where mount.isLocalVolume {
+            let copy = task.volumeClaims?.first { $0.namedVolume != nil && $0.path == mount.mountPoint }
+            if let copy { spec.mounts?[index].source = copy.name }
+        }
         // By this, a database tells an empty replacement of its volume from its first start.
         let own: [VolumeClaim] = (task.volumeClaims ?? []).filter { claim in
             spec.mounts?.contains { $0.source == claim.name } == true
@@ -48,6 +52,10 @@ extension AgentMachine {
             id: containerID, name: task.containerName, image: spec.image ?? "", spec: spec,
             limits: task.spec.resources?.limits, reservations: task.spec.resources?.reservations,
             labels: labels(of: task, containerID), network: mode)
+        for claim in task.volumeClaims ?? [] where claim.namedVolume == nil {
+            if let path = claim.path { request.slotVolumes[path] = ContainerRequest.SlotVolume(name: claim.name) }
+        }
+        request.isJob = task.jobIteration != nil
         request.taskHost = try HostSettings(task)
         (request.volumeRule, request.imageRule) = (task.volumeRule, task.imageRule)
         request.healthProbe = HealthProbe(task.options, addresses: probeAddresses(of: owner.task, owner.containerID))

@@ -61,10 +61,22 @@ struct LocalVolumes: Sendable {
         let record = FileManager.default.contents(atPath: directory + "/volume.json").flatMap {
             try? JSONDecoder().decode(VolumeRecord.self, from: $0)
         }
-        return VolumeInfo(
+        var info = VolumeInfo(
             name: name, driver: "local", mountpoint: directory + "/_data",
             createdAt: Timestamp(nanoseconds: made.multipliedReportingOverflow(by: 1_000_000_000).partialValue),
             labels: record?.labels ?? [:], options: record?.options ?? [:])
+        if info.labels[VolumeRecord.anonymousLabel] != nil {
+            let copies = VolumeCopies(volumes: self)
+            info.belongsToSlot = copies.hasMarker(name) || copies.left.contains(name)
+        }
+        return info
+    }
+
+    /// Adds the labels that a plain volume lacks.
+    func addLabels(_ labels: [String: String], to name: String) throws(SwarmError) {
+        guard let known = info(name), !isMount(name) else { return }
+        let record = VolumeRecord(labels: labels.merging(known.labels) { $1 }, options: known.options)
+        try write(record, to: directory + "/" + name + "/volume.json", isPrivate: false)
     }
 
     func preparation(of name: String) throws(SwarmError) -> VolumePreparation {

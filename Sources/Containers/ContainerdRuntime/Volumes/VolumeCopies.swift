@@ -11,6 +11,7 @@ package import SwarmModel
 ///     .copies/incoming/OPERATION/NAME/    a volume that a move or a restore fills; `complete` when it is
 ///     .copies/old/ID/                     a volume that was set aside, with `old.json`
 ///     .copies/removed/NAME                the marker of a volume that a user has removed
+///     .copies/left/                       see ``LeftVolumes``
 ///     .copies/trash/                      what is being deleted
 ///
 /// All are on the volumes' file system, so each step is one rename, and can be repeated after a crash. The calls block,
@@ -32,6 +33,7 @@ package struct VolumeCopies: Sendable {
         "\(root)/incoming/\(operation)/\(name)"
     }
 
+    package var left: LeftVolumes { LeftVolumes(volumes: volumes) }
     package var backupDirectory: String { root + "/backups" }
     package func dataPath(of name: String) -> String { directory(of: name) + "/_data" }
 
@@ -48,11 +50,16 @@ package struct VolumeCopies: Sendable {
         return marker?.hasStarted != true || list(dataPath(of: name)).allSatisfy { $0 == "lost+found" }
     }
 
-    private func leadsElsewhere(_ name: String) -> Bool {
+    func leadsElsewhere(_ name: String) -> Bool {
         MountTable.contains(dataPath(of: name))
             || [directory(of: name), dataPath(of: name)].contains {
                 (try? FileManager.default.destinationOfSymbolicLink(atPath: $0)) != nil
             }
+    }
+
+    /// A marker that cannot be read counts too.
+    func hasMarker(_ name: String) -> Bool {
+        FileManager.default.fileExists(atPath: directory(of: name) + "/copy.json")
     }
 
     package func state(of name: String) -> LocalCopy {
@@ -109,7 +116,11 @@ package struct VolumeCopies: Sendable {
                 id: id, name: record.name, setAsideAt: record.setAsideAt, path: path + "/_data")
             copy.expiresAt = record.expiresAt
             copy.generation = (read(path + "/copy.json") as VolumeMarker?)?.copy.generation
-            copy.stack = (read(path + "/volume.json") as VolumeRecord?)?.labels[StackLabel.namespace]
+            let labels: [String: String] = (read(path + "/volume.json") as VolumeRecord?)?.labels ?? [:]
+            copy.stack = labels[StackLabel.namespace]
+            copy.service = labels[SlotLabels.service]
+            copy.slot = labels[SlotLabels.slot].flatMap { Int($0) }
+            copy.mountPath = labels[SlotLabels.path]
             return copy
         }
     }
@@ -122,6 +133,7 @@ package struct VolumeCopies: Sendable {
     package func satisfy(_ claim: VolumeClaim, isStarting: Bool, at now: Timestamp) throws(SwarmError) {
         let name: String = claim.name
         try LocalVolumes.checkName(name)
+        try bringBack(for: claim)
         let state: LocalCopy = state(of: name)
         var marker = VolumeMarker(copy: claim.copy, hasStarted: isStarting)
         switch state.step(for: claim) {
@@ -146,7 +158,36 @@ package struct VolumeCopies: Sendable {
         forgetRemoval(of: name)
     }
 
-    /// Takes the volume out of the containers' sight. Only a copy that a move has carried on expires.
+    /// The swarm may claim a task's unnamed volume after the node has made an old copy of it.
+    package func bringBack(for claim: VolumeClaim) throws(SwarmError) {
+        guard claim.path != nil, claim.namedVolume == nil, claim.origin == .existing, !volumes.exists(claim.name),
+            let copy = oldCopies().first(where: { $0.name == claim.name && $0.generation == nil })
+        else { return }
+        try discard(directory(of: claim.name))
+        try move("\(root)/old/\(copy.id)", to: directory(of: claim.name))
+        unsafe unlink(directory(of: claim.name) + "/old.json")
+    }
+
+    /// Whether the node has a plain volume with the first name, and none with the second.
+    package func canRename(_ old: String, to new: String) -> Bool {
+        [old, new].allSatisfy(LocalVolumes.isValidName) && volumes.exists(old) && !volumes.exists(new)
+            && !isExternal(old)
+    }
+
+    /// The volume loses its marker, which belongs to the old name.
+    func rename(_ old: String, to new: String) throws(SwarmError) {
+        try discard(directory(of: new))
+        unsafe unlink(directory(of: old) + "/copy.json")
+        try move(directory(of: old), to: directory(of: new))
+    }
+
+    /// Makes an old copy of a volume that a removed task has left, unless the swarm has claimed it since.
+    package func settle(left name: String, as kind: LeftVolumes.Kind, at now: Timestamp) throws(SwarmError) {
+        if !hasMarker(name) { try setAside(name, wasMoved: kind == .cache, at: now) }
+        left.forget(name)
+    }
+
+    /// Takes the volume out of the containers' sight. Only a copy that a move has carried on expires, and a cache's.
     package func setAside(_ name: String, wasMoved: Bool, at now: Timestamp) throws(SwarmError) {
         guard FileManager.default.fileExists(atPath: directory(of: name)) else { return }
         guard !isEmpty(name) else { return try discard(directory(of: name)) }
@@ -205,7 +246,7 @@ package struct VolumeCopies: Sendable {
     // MARK: Files
 
     /// A directory that cannot be read may hold anything.
-    private func isEmpty(_ name: String) -> Bool {
+    func isEmpty(_ name: String) -> Bool {
         !volumes.exists(name) || (try? Directory.names(in: dataPath(of: name)))?.isEmpty == true
     }
 
@@ -229,7 +270,7 @@ package struct VolumeCopies: Sendable {
 
     private func move(_ source: String, to destination: String) throws(SwarmError) {
         try makeDirectory(Self.parent(of: destination))
-        guard unsafe rename(source, destination) == 0 else {
+        guard unsafe Glibc.rename(source, destination) == 0 else {
             throw SwarmError(
                 .resourceExhausted, "cannot rename \(source) to \(destination): \(SystemText.error(errno))")
         }

@@ -27,10 +27,40 @@ struct VolumePreparation: Sendable {
 
     func mount() throws(SwarmError) { try options?.mount(on: path) }
 
+    private var identity: String {
+        let host = TextFile.read("/proc/sys/kernel/hostname") ?? ""
+        return String(ContentWriter.digest(of: Array((host + path).utf8)).suffix(16))
+    }
+
+    /// Creates and seeds what the seed's target is in this volume or folder, which is mounted at `mountPoint`.
+    func seedSubdirectory(from seed: Seed, in mountPoint: String) throws(SwarmError) {
+        let parts = seed.target.dropFirst(mountPoint.count).split(separator: "/")
+        // A host's folder may lie on a server too.
+        let metadata = MetadataCopy(isBestEffort: true)
+        do throws(FileError) {
+            let maker = SubdirectorySeeder(mount: try OpenDirectory(path: path), metadata: metadata)
+            let directory = try maker.open(parts.map { FileName(String($0)) }) { count throws(FileError) in
+                var upper = seed
+                upper.target = mountPoint + "/" + parts.prefix(count).joined(separator: "/")
+                return try Self.open(upper)
+            }
+            guard let directory else { return }
+            try VolumeSeeder(volume: directory, identity: identity, metadata: metadata)
+                .seed { () throws(FileError) -> OpenDirectory? in try Self.open(seed) }
+        } catch {
+            guard [EROFS, EACCES, EPERM].contains(error.number) else {
+                throw SwarmError(
+                    error.number == ENOSPC ? .resourceExhausted : .failedPrecondition,
+                    "failed to copy \(seed.target) from the image into \(name): \(error)")
+            }
+            logger.info(
+                "did not copy the image's files into a mount: root cannot write to it",
+                metadata: ["source": "\(name)", "error": "\(error)"])
+        }
+    }
+
     /// Seeds `directory`, which is the volume or a subpath of it, if it is empty.
     func seed(_ directory: String, from seed: Seed) throws(SwarmError) {
-        let host = TextFile.read("/proc/sys/kernel/hostname") ?? ""
-        let identity = String(ContentWriter.digest(of: Array((host + path).utf8)).suffix(16))
         do throws(FileError) {
             let seeder = VolumeSeeder(
                 volume: try OpenDirectory(path: directory), identity: identity,

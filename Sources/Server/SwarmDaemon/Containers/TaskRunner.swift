@@ -50,12 +50,14 @@ final class TaskRunner {
                 .inheriting(context.ports.network.hostResolver())
             let (claims, checkVolumes) = (claims(of: task), checkVolumes)
             run(task, .createContainer, in: .create) { [driver, generation = driver.generation] () throws(SwarmError) in
-                if !claims.isEmpty { try await checkVolumes?(claims, false) }
-                try await runtime.create(request)
+                try await runtime.create(request.checking(claims, with: checkVolumes))
                 guard let info = try? await runtime.inspect(request.id) else { return .created }
                 events.publish("create", info)
                 if !info.imageVolumes.isEmpty {
                     await driver.step(.agent(.task(task, .imageVolumesFound(info.imageVolumes))), of: generation)
+                }
+                if !info.mountFindings.isEmpty {
+                    await driver.step(.agent(.task(task, .mountsFound(info.mountFindings))), of: generation)
                 }
                 return .created
             }
@@ -103,7 +105,11 @@ final class TaskRunner {
     private func start(_ task: ObjectID, _ id: String) {
         let (claims, checkVolumes) = (claims(of: task), checkVolumes)
         run(task, .startContainer, in: .start) { [runtime = context.runtime] () throws(SwarmError) in
-            if !claims.isEmpty { try await checkVolumes?(claims, true) }
+            let hasOwn: Bool = claims.contains { $0.path != nil }
+            // A container that could not be created has no record, and its start says why.
+            let info: ContainerInfo? = hasOwn ? try? await runtime.inspect(id) : nil
+            let used: [VolumeClaim] = try info?.mountedClaims(among: claims) ?? claims.filter { $0.path == nil }
+            if !used.isEmpty { try await checkVolumes?(used, true) }
             return .started(pid: try await runtime.start(id))
         }
     }
@@ -190,6 +196,27 @@ final class TaskRunner {
                 startOperations()
             }
         }
+    }
+}
+
+extension ContainerRequest {
+    /// Throws unless the node has the claimed volumes that the spec names. Only the runtime knows whether the container
+    /// gets a slot's unnamed volume, so the result says which of those the node lacks.
+    fileprivate func checking(
+        _ claims: [VolumeClaim], with check: (@Sendable ([VolumeClaim], Bool) async throws(SwarmError) -> Void)?
+    ) async throws(SwarmError) -> ContainerRequest {
+        let named: [VolumeClaim] = claims.filter { claim in
+            claim.path == nil || spec.mounts?.contains { $0.source == claim.name } == true
+        }
+        if !named.isEmpty { try await check?(named, false) }
+        var checked: ContainerRequest = self
+        for claim in claims {
+            guard let path = claim.path, slotVolumes[path]?.name == claim.name else { continue }
+            do throws(SwarmError) { try await check?([claim], false) } catch {
+                checked.slotVolumes[path]?.refusal = error
+            }
+        }
+        return checked
     }
 }
 

@@ -33,6 +33,9 @@ actor LocalVolumeKeeper {
     func satisfy(_ claims: [VolumeClaim], isStarting: Bool) async throws(SwarmError) -> Bool {
         var isNews: Bool = false
         for claim in claims {
+            if claim.origin == .existing, let named = claim.namedVolume {
+                try await runtime.renameVolume(named, to: claim.name)
+            }
             if await isExternal(claim.name) {
                 // A volume whose data was here must not be swapped for a mount unnoticed.
                 guard
@@ -68,7 +71,9 @@ actor LocalVolumeKeeper {
         let now: Timestamp = readClock()
         self.orders = orders
         for claim in orders.unconfirmed {
-            let isAdoptable: Bool = claim.origin == .existing && copies.state(of: claim.name).exists
+            do throws(SwarmError) { try copies.bringBack(for: claim) } catch { warn(claim.name, error) }
+            let isRenamed: Bool = claim.namedVolume.map { copies.canRename($0, to: claim.name) } == true
+            let isAdoptable: Bool = claim.origin == .existing && (copies.state(of: claim.name).exists || isRenamed)
             let isExternal: Bool = await isExternal(claim.name)
             guard claim.origin == .staged || isAdoptable || isExternal else { continue }
             do throws(SwarmError) { _ = try await satisfy([claim], isStarting: true) } catch { warn(claim.name, error) }
@@ -98,6 +103,21 @@ actor LocalVolumeKeeper {
         }
         next.steps = report.steps
         return next != report
+    }
+
+    /// Yields when ``leftVolumes()`` has grown.
+    nonisolated var leftVolumeNews: AsyncStream<Void> { runtime.leftVolumeNews.stream }
+
+    func leftVolumes() -> [String: LeftVolumes.Kind] { copies.left.all }
+
+    /// Makes old copies of the volumes that tasks had left before the last orders, which have not claimed them.
+    func settle(_ left: [String: LeftVolumes.Kind]) async {
+        for (name, kind) in left where !orders.unconfirmed.contains(where: { $0.name == name }) {
+            let isUsed: Bool = await !runtime.volumeUsers(name).isEmpty
+            guard !isUsed || copies.state(of: name).marker != nil else { continue }
+            attempt(name) { () throws(SwarmError) in try copies.settle(left: name, as: kind, at: readClock()) }
+        }
+        emptyTrash()
     }
 
     /// Returns false if the node has no such copy.

@@ -1,3 +1,4 @@
+import ContainerdRuntime
 import Execution
 import Logging
 import SwarmCore
@@ -56,6 +57,8 @@ final class VolumeAgent {
         var backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(15))
         var generator = SystemRandomNumberGenerator()
         var cancelTimer: CancelTimer?
+        let news: Task<Void, Never> = Task { for await _ in keeper.leftVolumeNews { reportSoon(evenIfEmpty: false) } }
+        defer { news.cancel() }
         for await _ in wakes.stream {
             cancelTimer?()
             guard let isSettled = await report() else {
@@ -80,10 +83,14 @@ final class VolumeAgent {
         do throws(SwarmError) {
             var report: VolumeReport = try await keeper.report()
             report.steps = table.steps
-            guard isWanted || report != VolumeReport() || runner.backups.hasStaging else { return true }
+            let left: [String: LeftVolumes.Kind] = await keeper.leftVolumes()
+            guard isWanted || report != VolumeReport() || runner.backups.hasStaging || !left.isEmpty else {
+                return true
+            }
             let answer: VolumeOrders = try await exchange(report)
             guard session == self.session else { return false }
             let hasChanged: Bool = await keeper.follow(answer, after: report, busy: table.busy)
+            await keeper.settle(left)
             let open: [VolumeOperation] = workers.values.map(\.operation) + answer.jobs.map(\.operation)
             await runner.backups.removeStaging(except: Set(open.map(\.id)))
             runner.room.release(except: open)
