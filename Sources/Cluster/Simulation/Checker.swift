@@ -193,7 +193,7 @@ struct Checker {
         for service in store.services.sorted where service.spec.mode.replicated != nil {
             // `SlotCheck` judges the slots of these.
             guard !DrawnService.isDrawn(service.spec.name), !VolumeWorkload.owns(service),
-                !SharingWorkload.owns(service), !service.spec.isSidecar
+                !HomeWorkload.owns(service), !SharingWorkload.owns(service), !service.spec.isSidecar
             else { continue }
             // With canaries, a slot may have one task of each version. A move adds a copy.
             let overlaps = !service.spec.options.canarySteps.isEmpty
@@ -246,7 +246,7 @@ extension World {
                 }
             }
             for down in try checker.advance(machine.store, by: node, through: commits) { try checkDown(down) }
-            observeVolumes(since: before)
+            try observeVolumes(since: before)
             try showWorkloads(before)
             clients.agreedIndex = checker.truth.index
             if let ahead = machine.ahead, ahead.writes == 0, StoreImage(ahead.store) != StoreImage(machine.store) {

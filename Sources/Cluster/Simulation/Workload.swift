@@ -37,6 +37,7 @@ package enum Workloads {
         all["placement"] = PlacementWorkload()
         all[FeatureWorkload.name] = FeatureWorkload()
         all["volumes"] = VolumeWorkload()
+        all[HomeWorkload.name] = HomeWorkload()
         all[FailoverWorkload.name] = FailoverWorkload()
         all["sharing"] = SharingWorkload()
         all["sidecars"] = SidecarWorkload()
@@ -76,6 +77,7 @@ extension World {
         checker.writers.noteLostNodes(in: store)
         var after: ObjectStore = store
         _ = after.apply(Transaction(actions: plan.actions, time: time), at: store.index + 1)
+        if self.plan.workloads.contains(HomeWorkload.name) { volumes.homes.notePlan(from: store, to: after, at: now) }
         try TrafficCheck.checkPlan(from: store, to: after, at: time, in: self)
         try checker.losses.checkPlan(from: store, to: after, in: self)
         for workload in workloads { try workload.checkPlan(from: store, to: after, at: time, in: self) }

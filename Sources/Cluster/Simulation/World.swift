@@ -301,6 +301,7 @@ package struct World {
             try perform(effect, of: node)
             crashIfArmed(node)
         }
+        leaveVolumes(on: node)
         if let held = nodes[node].machine?.takeAssignment() {
             if nodes[node].unsaved == nil {
                 schedule(.kept(node: node, boot: nodes[node].boot), after: Self.assignmentWriteNanoseconds)
@@ -385,7 +386,7 @@ package struct World {
         nodes[node].unsaved = nil
         if let held = nodes[node].held { schedule(.event(node: node, boot: boot, .restored(held)), after: 0) }
         schedule(.event(node: node, boot: boot, .gossip(.join(seeds: seeds))), after: 1)
-        let found = nodes[node].containers.keys.sorted().compactMap { nodes[node].containers[$0]?.info }
+        let found = nodes[node].containers.keys.sorted().compactMap { inspect($0, on: node) }
         schedule(.event(node: node, boot: boot, .agent(.found(found))), after: 5_000_000)
         if !nodes[node].volumeDisk.isEmpty { reportVolumes(of: node) }
         if node == 0, boot == 1 {
@@ -403,7 +404,7 @@ package struct World {
         var front = SwarmModel.Network(id: "front")
         front.spec = NetworkSpec(name: "front")
         var cluster = Cluster(id: "cluster")
-        cluster.volumeOnLoss = .startEmpty
+        cluster.volumeOnLoss = plan.workloads.contains(HomeWorkload.name) ? .wait : .startEmpty
         return [
             .create(.cluster(cluster)), .create(.node(node)), .create(.network(ingress)),
             .create(.network(front)),

@@ -10,18 +10,41 @@ import SwarmNode
 struct SimulatedApplication {
     enum Behavior: String, CaseIterable { case good, missing, crashing, unready }
 
+    /// The image's name.
+    enum Program: String {
+        case app, wiki, redis, postgres, rabbitmq
+
+        /// The image declares it as a `VOLUME`.
+        var dataPath: String? {
+            switch self {
+            case .app: nil
+            case .wiki: "/var/www"
+            case .redis: "/data"
+            case .postgres: "/var/lib/postgresql/data"
+            case .rabbitmq: "/var/lib/rabbitmq"
+            }
+        }
+
+        var database: Database? { Database(rawValue: rawValue) }
+    }
+
+    let program: Program
     let version: String
     let behavior: Behavior
 
-    var image: String { "app:\(version)-\(behavior.rawValue)" }
+    var image: String { "\(program.rawValue):\(version)-\(behavior.rawValue)" }
 
-    init(version: String, behavior: Behavior) { (self.version, self.behavior) = (version, behavior) }
+    init(_ program: Program = .app, version: String, behavior: Behavior) {
+        self.program = program
+        self.version = version
+        self.behavior = behavior
+    }
 
     init?(image: String) {
-        guard image.hasPrefix("app:") else { return nil }
-        let parts: [String] = image.dropFirst(4).split(separator: "-").map(String.init)
-        guard parts.count == 2, let behavior = Behavior(rawValue: parts[1]) else { return nil }
-        self.init(version: parts[0], behavior: behavior)
+        let parts: [String] = image.split { $0 == ":" || $0 == "-" }.map(String.init)
+        guard parts.count == 3, let program = Program(rawValue: parts[0]), let behavior = Behavior(rawValue: parts[2])
+        else { return nil }
+        self.init(program, version: parts[1], behavior: behavior)
     }
 
     func start(_ id: String, on node: Int, in world: inout World) {

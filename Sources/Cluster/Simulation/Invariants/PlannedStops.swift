@@ -80,7 +80,9 @@ struct PlannedStops {
 
     private func isUser(_ task: SwarmTask, of operation: VolumeOperation) -> Bool {
         ([task] + before.sidecars(ofTask: task.id)).contains { member in
-            (member.spec.containerSpec?.mounts ?? []).contains { mount in
+            let own: [VolumeClaim] = (member.volumeClaims ?? []).filter { $0.path != nil }
+            let mounts: [Mount] = member.spec.containerSpec?.mounts ?? []
+            return own.contains { operation.names.contains($0.name) } || mounts.contains { mount in
                 operation.names.contains(mount.source?.replacing("{{.Task.Slot}}", with: "\(task.slot ?? 0)") ?? "")
             }
         }

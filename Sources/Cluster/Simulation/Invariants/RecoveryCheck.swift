@@ -25,6 +25,11 @@ enum RecoveryCheck {
         if task.volumeWait == .dataLost { return volumes.contains { !store.nodes.contains($0.node ?? "") } }
         if store.nodes.sorted.contains(where: { $0.spec.availability != "active" }) { return true }
         if task.options.placementSticky, !store.nodes.contains(service.slotNodes[task.slot ?? 0] ?? "") { return true }
+        if task.spec.maxReplicasPerNode == 1,
+            Set(live.filter { $0.serviceID == service.id }.compactMap(\.nodeID)).count == store.nodes.count
+        {
+            return true
+        }
         let reserved: Int64 = live.reduce(0) { $0 + ($1.spec.reservedResources.memoryBytes ?? 0) }
         if reserved > World.nodeMemory || !task.options.placementWith.isEmpty { return true }
         let sharers: [ObjectID] = names.flatMap(store.volumes.users(of:)).map(\.service)

@@ -10,6 +10,9 @@ struct MountVerdictCheck {
         /// ``VolumeDataCheck`` makes sure that it has every acknowledged write.
         case trackedCopy
         case directory(node: ObjectID, id: Int)
+        case folder(node: ObjectID)
+        /// ``HomeCheck`` makes sure that it has its slot's acknowledged writes.
+        case unnamedVolume
         case server(String)
         case own(task: ObjectID)
     }
@@ -22,23 +25,41 @@ struct MountVerdictCheck {
         throws(Violation)
     {
         guard let task = store.tasks[container.task], let service = store.services[task.serviceID ?? ""],
-            VolumeWorkload.owns(service), task.desiredState <= .complete
+            VolumeWorkload.owns(service) || HomeWorkload.owns(service), task.desiredState <= .complete
         else { return }
-        for verdict in MountJudge(service, in: store).verdicts(slot: task.slot) {
-            guard let mount = container.info.request?.spec.mounts?.first(where: { $0.mountPoint == verdict.path })
-            else {
+        let program: SimulatedApplication.Program? = container.application?.program
+        let declared: [String] = [program?.dataPath].compactMap(\.self)
+        let verdicts: [MountVerdict] = MountJudge(service, in: store).verdicts(slot: task.slot, imageVolumes: declared)
+        for mount in node.volumeDisk.mounts[container.info.id] ?? []
+        where !verdicts.contains(where: { $0.path == mount.finding.path }) {
+            throw Violation(text: "\(service.spec.name) has a mount at \(mount.finding.path), and no verdict")
+        }
+        for verdict in verdicts {
+            guard let storage = Self.storage(at: verdict.path, in: container, on: node) else {
                 throw Violation(text: "\(service.spec.name) has a verdict for \(verdict.path), and no mount")
             }
-            let (key, storage) = ([service.id, verdict.path], Self.storage(of: mount, in: container, on: node))
+            let key: [String] = [service.id, verdict.path]
+            // A node's volume may have become a slot's own under another name, or an old copy.
+            found[key]?.removeAll { entry in
+                guard case .directory(node.id, let id) = entry.storage else { return false }
+                return node.volumeDisk.volumes[verdict.source]?.id != id
+            }
             let earlier = found[key, default: []].filter { $0.task != task.id }
-            let isTrue: Bool =
+            let hasFate: Bool =
                 switch verdict.fate {
-                case .followsTask: storage == .trackedCopy
+                case .followsTask: storage == .trackedCopy || storage == .unnamedVolume && task.slot != nil
+                case .eachNode where storage == .unnamedVolume: task.slot == nil
                 case .eachNode:
-                    storage != .trackedCopy && earlier.allSatisfy { ($0.storage == storage) == ($0.node == node.id) }
+                    storage != .trackedCopy
+                        && earlier.allSatisfy {
+                            $0.storage == .trackedCopy || ($0.storage == storage) == ($0.node == node.id)
+                        }
                 case .shared: storage != .trackedCopy && earlier.allSatisfy { $0.storage == storage }
                 case .lostWithTask: earlier.allSatisfy { $0.storage != storage }
                 }
+            let isTrue: Bool =
+                hasFate && verdict.boundNode ?? node.id == node.id
+                && (verdict.database == nil || verdict.database == program?.database)
             guard isTrue else {
                 throw Violation(
                     text: "\(verdict.subject) is judged \(verdict.fate), but \(task.containerName) finds \(storage)")
@@ -66,9 +87,15 @@ struct MountVerdictCheck {
         }
     }
 
-    private static func storage(of mount: Mount, in container: SimulatedNode.Container, on node: SimulatedNode)
-        -> Storage
+    private static func storage(at path: String, in container: SimulatedNode.Container, on node: SimulatedNode)
+        -> Storage?
     {
+        let watched: SimulatedMount? = node.volumeDisk.mounts[container.info.id]?.first { $0.finding.path == path }
+        if watched?.finding.place == .unnamed { return .unnamedVolume }
+        if watched?.finding.place == .disk { return .folder(node: node.id) }
+        guard let mount = container.info.request?.spec.mounts?.first(where: { $0.mountPoint == path }) else {
+            return nil
+        }
         guard let name = mount.source, !name.isEmpty else { return .own(task: container.task) }
         if container.volumes.contains(where: { $0.claim.name == name }) { return .trackedCopy }
         return node.volumeDisk.volumes[name].map { .directory(node: node.id, id: $0.id) } ?? .server(name)

@@ -25,9 +25,10 @@ struct MoveCrash: Hashable {
 
 extension World {
     /// After the agreed state has moved forward.
-    mutating func observeVolumes(since before: ObjectStore) {
+    mutating func observeVolumes(since before: ObjectStore) throws(Violation) {
         let store: ObjectStore = checker.truth
         checker.losses.observe(store, at: now)
+        if plan.workloads.contains(HomeWorkload.name) { try volumes.homes.observe(store, at: now) }
         guard store.volumes.count > 0 else { return }
         if !volumes.isReminding { schedule(.volumes(.reminder), after: 3_000_000_000) }
         volumes.isReminding = true
@@ -36,7 +37,8 @@ extension World {
             note(
                 "volume \(volume.name) is \(volume.copy.generation)/\(volume.copy.id.prefix(5))@\(volume.hostname) "
                     + "\(volume.origin?.rawValue ?? "confirmed")\(volume.hasData ? "" : " without data")"
-                    + "\(volume.isMissing ? " missing" : "") \(volume.moveFailure?.reason ?? "")")
+                    + "\(volume.isMissing ? " missing" : "") \(volume.moveFailure?.reason ?? "")"
+                    + (volume.slot.map { " of slot \($0.slot)\($0.isReleased ? ", released" : "")" } ?? ""))
         }
         for new in store.volumes.operations where new != before.volumes.operation(id: new.id) {
             note(

@@ -16,6 +16,8 @@ struct VolumeDataCheck {
     private var sources: [Key: Key] = [:]
     private var writers: [Key: Set<ObjectID>] = [:]
     private var writes: Int = 0
+    /// The mount at which each first write of a directory was made.
+    private var origins: [Int: MountFinding] = [:]
     /// The tasks of nodes that were silent. Only fencing could stop them.
     private var unfenced: Set<ObjectID> = []
     /// A snapshot's ID is its position.
@@ -52,15 +54,26 @@ struct VolumeDataCheck {
         history[key] = data
     }
 
-    /// Returns the write's number.
+    mutating func noteFirst(_ write: Int, at finding: MountFinding) { origins[write] = finding }
+
+    /// The database whose files the data is.
+    func database(in data: [Int]) -> Database? { data.first.flatMap { origins[$0]?.server } }
+
+    /// Only a cache's unnamed volume may expire.
+    private func mayExpire(_ data: [Int]) -> Bool {
+        data.first.flatMap { origins[$0] }.map { $0.place == .unnamed && $0.server?.isCache == true } ?? false
+    }
+
+    /// Returns the write's number. The copy is nil for what no task has claimed.
     mutating func write(
-        to copy: VolumeCopy, of name: String, by task: ObjectID, _ store: ObjectStore
+        to copy: VolumeCopy?, of name: String, by task: ObjectID, _ store: ObjectStore
     ) throws(Violation) -> Int {
+        writes += 1
+        guard let copy else { return writes }
         guard store.volumes[name]?.movedCopies.contains(copy.id) != true else {
             throw Violation(text: "task \(task) writes to a copy of volume \(name) that has been moved")
         }
         let key = Key(name: name, copy: copy.id)
-        writes += 1
         history[key]?.append(writes)
         writers[key, default: []].insert(task)
         return writes
@@ -96,7 +109,8 @@ struct VolumeDataCheck {
         let current: [(String, [Int])] = world.checker.truth.volumes.all.filter(\.hasData).map {
             ($0.name, expected(Key(name: $0.name, copy: $0.copy.id)) ?? [])
         }
-        for (name, data) in deleted.map({ ($0.name, $0.directory.data) }) + current where !data.isEmpty {
+        for (name, data) in deleted.map({ ($0.name, $0.directory.data) }) + current
+        where !data.isEmpty && !mayExpire(data) {
             guard !world.nodes.flatMap({ $0.volumeDisk.copies(of: name) }).contains(where: { $0.starts(with: data) })
             else { continue }
             throw Violation(text: "the last copy of volume \(name) with \(data) is deleted")

@@ -27,7 +27,8 @@ enum VolumeVerb: CaseIterable {
             spec.taskTemplate.placement = Placement(constraints: ["node.hostname!=\(node)"])
         case .rollBack: options.rollback = true
         case .scale where kind == .replicas: spec.mode.replicated?.replicas = UInt64(2 + world.below(2))
-        case .scale: spec.mode.replicated?.replicas = UInt64(world.below([.perSlot, .sticky].contains(kind) ? 4 : 2))
+        case .scale:
+            spec.mode.replicated?.replicas = UInt64(world.below([.perSlot, .sticky, .together].contains(kind) ? 4 : 2))
         case .remove: return .removeService(id: service.id)
         case .schedule:
             spec[option: "backup.target"] = VolumeWorkload.target

@@ -9,8 +9,10 @@ struct VolumeWorkload: Workload {
     enum Kind: String, CaseIterable {
         /// `writer`, `partner` and `job` share a volume, and `partner` has a second one.
         case single, perSlot, writer, partner, job, sticky, startFirst, startEmpty
-        /// Two replicas on one name, with an anonymous volume and one on a file server.
+        /// Two spread replicas on one name, with an anonymous volume, one on a file server and a temporary one.
         case replicas
+        /// Two replicas that stay with their volume.
+        case together
 
         var name: String { "vol-" + rawValue.lowercased() }
 
@@ -19,9 +21,9 @@ struct VolumeWorkload: Workload {
             return switch self {
             case .perSlot, .sticky: [own + "-{{.Task.Slot}}"]
             case .partner: Kind.writer.volumes + [own]
-            case .replicas: ["untracked", "", "served"]
+            case .replicas: ["untracked", "", "served", ""]
             case .job: Kind.writer.volumes
-            case .single, .writer, .startFirst, .startEmpty: [own]
+            case .single, .writer, .startFirst, .startEmpty, .together: [own]
             }
         }
     }
@@ -83,10 +85,15 @@ struct VolumeWorkload: Workload {
             try Self.endSchedule(of: service, in: &world, through: leader)
         }
         try Self.giveUpRemovedNodes(in: &world, through: leader)
-        if var node = store.nodes[world.volumes.drainedAtRest ?? ""], node.spec.availability != "drain" {
-            node.spec.availability = "drain"
-            try world.ask(leader, .changeNode, .updateNode(id: node.id, version: node.version.index, node.spec))
-        }
+        try Self.drainForRest(in: &world, through: leader)
+    }
+
+    static func drainForRest(in world: inout World, through leader: Int) throws(Violation) {
+        guard var node = world.volumes.drainedAtRest.flatMap({ world.checker.truth.nodes[$0] }),
+            node.spec.availability != "drain"
+        else { return }
+        node.spec.availability = "drain"
+        try world.ask(leader, .changeNode, .updateNode(id: node.id, version: node.version.index, node.spec))
     }
 
     func unsettled(_ store: ObjectStore) -> String? {
@@ -136,10 +143,12 @@ struct VolumeWorkload: Workload {
             spec.mode.replicatedJob = ReplicatedJobMode(maxConcurrent: 1, totalCompletions: 2)
             return spec
         }
-        spec.mode.replicated = ReplicatedMode(replicas: kind == .perSlot || kind == .replicas ? 2 : 1)
+        spec.mode.replicated = ReplicatedMode(replicas: [.perSlot, .replicas, .together].contains(kind) ? 2 : 1)
         if kind == .replicas {
             let server = VolumeOptions(driverConfig: Driver(name: "local", options: ["type": "nfs"]))
             spec.taskTemplate.containerSpec?.mounts?[2].volumeOptions = server
+            spec.taskTemplate.containerSpec?.mounts?[3].target = "/tmp"
+            spec[option: "volume.per-node"] = "true"
         }
         spec.updateConfig = UpdateConfig(
             parallelism: 1, failureAction: "continue", monitor: 500_000_000,

@@ -26,6 +26,8 @@ struct VolumeCall {
     var serial: Int
     var manager: Int
     var report: VolumeReport
+    /// The volumes that removed tasks had left by then.
+    var left: [String: Bool]
 }
 
 enum VolumeHappening {
@@ -44,6 +46,7 @@ enum VolumeHappening {
 struct SimulatedVolumes {
     var check = VolumeDataCheck()
     var verdicts = MountVerdictCheck()
+    var homes = HomeCheck()
     /// The reports that a manager is writing to the store, by ticket.
     var openCalls: [UInt64: VolumeCall] = [:]
     var isReminding: Bool = false
@@ -139,11 +142,15 @@ extension World {
         guard agent.call == nil else { return }
         var report: VolumeReport = nodes[node].volumeDisk.report(at: now)
         report.steps = agent.table.steps
-        guard agent.isReportWanted || agent.orders != VolumeOrders() || report != VolumeReport() else { return }
+        let left: [String: Bool] = nodes[node].volumeDisk.left
+        guard agent.isReportWanted || agent.orders != VolumeOrders() || report != VolumeReport() || !left.isEmpty else {
+            return
+        }
         let manager: Int? = nodes[node].machine?.session.session.flatMap { index(of: $0.leader.nodeID) }
         agent.serial += 1
         let call = VolumeCall(
-            node: node, boot: nodes[node].boot, serial: agent.serial, manager: manager ?? node, report: report)
+            node: node, boot: nodes[node].boot, serial: agent.serial, manager: manager ?? node, report: report,
+            left: left)
         (agent.call, agent.isReportWanted) = (call, false)
         guard let manager, let delay = callDelay(node, manager) else {
             return schedule(.volumes(.answer(call, nil)), after: 200_000_000)
@@ -155,7 +162,10 @@ extension World {
     private mutating func finish(_ call: VolumeCall, with orders: VolumeOrders?) throws(Violation) {
         let node: Int = call.node
         guard nodes[node].volumeAgent.call?.serial == call.serial else { return }
-        if let orders { try follow(orders, after: call.report, on: node) }
+        if let orders {
+            try follow(orders, after: call.report, on: node)
+            settle(call.left, after: orders, on: node)
+        }
         var agent: SimulatedVolumeAgent = nodes[node].volumeAgent
         (agent.call, agent.isReportWanted) = (nil, agent.isReportWanted || orders == nil)
         var delay: Duration = agent.orders.jobs.isEmpty ? .seconds(60) : .seconds(5)
@@ -170,6 +180,10 @@ extension World {
     }
 
     private mutating func follow(_ orders: VolumeOrders, after report: VolumeReport, on node: Int) throws(Violation) {
+        for claim in orders.unconfirmed {
+            nodes[node].volumeDisk.bringBack(for: claim)
+            renameVolume(for: claim, on: node)
+        }
         var disk: VolumeDisk = nodes[node].volumeDisk
         for claim in orders.unconfirmed
         where claim.origin == .staged || claim.origin == .existing && disk.volumes[claim.name] != nil {
@@ -201,31 +215,24 @@ extension World {
         }
     }
 
-    func users(of name: String, on node: Int) -> [SimulatedNode.Container] {
-        nodes[node].containers.values.filter { $0.info.request?.spec.mounts?.contains { $0.source == name } == true }
-    }
-
-    // MARK: Containers
-
-    /// Returns why no container may be created.
-    mutating func mountVolumes(of task: ObjectID, _ request: ContainerRequest, on node: Int) -> String? {
-        if let refusal = satisfyClaims(of: task, on: node, isStarting: false) { return refusal }
-        for mount in request.spec.mounts ?? [] where mount.isLocalVolume {
-            nodes[node].volumeDisk.create(mount.source ?? "")
-        }
-        return nil
-    }
-
-    mutating func satisfyClaims(of task: ObjectID, on node: Int, isStarting: Bool) -> String? {
-        for claim in nodes[node].machine?.agent.volumeClaims(ofTask: task) ?? [] {
-            let before: VolumeMarker? = nodes[node].volumeDisk.volumes[claim.name]?.marker
-            let refusal: String? = nodes[node].volumeDisk.satisfy(claim, isStarting: isStarting)
-            if refusal != nil || isStarting && before != VolumeMarker(copy: claim.copy, hasStarted: true) {
-                reportVolumes(of: node, evenIfEmpty: true)
+    /// Makes old copies of the volumes that tasks had left before the orders, which have not claimed them.
+    private mutating func settle(_ left: [String: Bool], after orders: VolumeOrders, on node: Int) {
+        for (name, isCache) in left.sorted(by: { $0.key < $1.key })
+        where !orders.unconfirmed.contains(where: { $0.name == name }) {
+            if nodes[node].volumeDisk.volumes[name]?.marker == nil {
+                guard users(of: name, on: node).isEmpty else { continue }
+                note("\(nodes[node].id) sets \(name) aside, which no slot has")
+                nodes[node].volumeDisk.setAside(name, until: isCache ? now + VolumeDisk.movedCopyLifetime : nil)
             }
-            if let refusal { return refusal }
+            nodes[node].volumeDisk.left[name] = nil
         }
-        return nil
+    }
+
+    func users(of name: String, on node: Int) -> [SimulatedNode.Container] {
+        nodes[node].containers.values.filter { container in
+            container.info.request?.spec.mounts?.contains { $0.source == name } == true
+                || nodes[node].volumeDisk.mounts[container.info.id]?.contains { $0.finding.source == name } == true
+        }
     }
 
     func unsettledVolumes(_ store: ObjectStore) -> String? {

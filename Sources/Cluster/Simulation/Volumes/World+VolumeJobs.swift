@@ -79,7 +79,7 @@ extension World {
     private func hasWriter(_ name: String, on node: Int) -> Bool {
         users(of: name, on: node).contains { container in
             container.info.state == .running
-                && container.info.request?.spec.mounts?.contains { $0.source == name && $0.readOnly != true } == true
+                && container.info.request?.spec.mounts?.contains { $0.source == name && $0.readOnly == true } != true
         }
     }
 
@@ -99,7 +99,7 @@ extension World {
     /// Checks what a container finds on its tracked volumes.
     mutating func startWriting(_ id: String, on node: Int) throws(Violation) {
         guard let task = nodes[node].containers[id]?.task else { return }
-        let claims: [VolumeClaim] = nodes[node].machine?.agent.volumeClaims(ofTask: task) ?? []
+        let claims: [VolumeClaim] = (try? mountedClaims(of: task, on: node)) ?? []
         for claim in claims + (try unclaimedVolumes(of: id, on: node, beside: claims)) {
             guard let directory = nodes[node].volumeDisk.volumes[claim.name] else { continue }
             try volumes.check.checkAlone(task, with: claim, on: node, in: self)
@@ -107,7 +107,12 @@ extension World {
             nodes[node].containers[id]?.volumes.append((claim, directory.id))
         }
         let (host, store): (SimulatedNode, ObjectStore) = (nodes[node], checker.truth)
-        if let container = host.containers[id] { try volumes.verdicts.start(container, on: host, in: store) }
+        if let container = host.containers[id] {
+            try volumes.verdicts.start(container, on: host, in: store)
+            var homes: HomeCheck = volumes.homes
+            try homes.start(container, on: node, in: self)
+            volumes.homes = homes
+        }
         try writeToVolumes(on: node)
     }
 
@@ -134,7 +139,9 @@ extension World {
         guard !nodes[node].volumeDisk.isEmpty else { return }
         for (_, container) in nodes[node].containers.sorted(by: { $0.key < $1.key })
         where container.info.state == .running {
-            for (claim, directory) in container.volumes {
+            try writeToMounts(of: container, on: node)
+            let written: [Int?] = nodes[node].volumeDisk.mounts[container.info.id]?.map(\.directory) ?? []
+            for (claim, directory) in container.volumes where !written.contains(directory) {
                 let current: VolumeDisk.Directory? = nodes[node].volumeDisk.volumes[claim.name]
                 let mounts: [Mount] = container.info.request?.spec.mounts ?? []
                 guard !mounts.contains(where: { $0.source == claim.name && $0.readOnly == true }) else { continue }
