@@ -22,6 +22,7 @@ struct ServicePlacer {
         let spec: TaskSpec
         let endpoint: Endpoint?
         let labels: [String: String]?
+        let volumes: [Requirement]
         let filters: FilterChain
         var search: Search?
     }
@@ -294,12 +295,17 @@ struct ServicePlacer {
     }
 
     private mutating func kind(of task: SwarmTask, _ locations: ServiceLocations) -> Int {
+        let volumes: [Requirement] = locations.requirements(ofSlotOf: task)
         let known: Int? = kinds.firstIndex {
             $0.spec == task.spec && $0.endpoint == task.endpoint && $0.labels == task.serviceLabels
+                && $0.volumes == volumes
         }
         if let known { return known }
-        let filters = FilterChain(Requirement.all(of: task) + affinities, locations)
-        kinds.append(Kind(spec: task.spec, endpoint: task.endpoint, labels: task.serviceLabels, filters: filters))
+        let filters = FilterChain(Requirement.all(of: task) + affinities + volumes, locations)
+        kinds.append(
+            Kind(
+                spec: task.spec, endpoint: task.endpoint, labels: task.serviceLabels, volumes: volumes, filters: filters
+            ))
         return kinds.count - 1
     }
 

@@ -122,7 +122,7 @@ extension ObjectStore {
             noteChange(of: service.id, at: after == nil ? nil : index)
             noteRemoval(of: service.id, isRemoved: after == nil)
             if case .service(let former)? = before, after != nil, former.spec == service.spec,
-                former.registryAuth == service.registryAuth
+                former.registryAuth == service.registryAuth, former.volumeSharing == service.volumeSharing
             {
                 return
             }

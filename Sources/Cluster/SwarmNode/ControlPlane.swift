@@ -241,6 +241,8 @@ package protocol ControlPlane: Sendable {
     var volumes: any VolumeStore { get }
     /// Of these volumes of this node, those that a service of the swarm names. Throws if no manager can tell.
     func volumesNamedByServices(among names: [String]) async throws(SwarmError) -> [String]
+    /// Which of these volumes have data on some node, and which are empty, as far as the caller may know.
+    func contents(ofVolumes names: [String], for principal: Principal) async -> VolumeContents
     /// Throws if a new volume on this node would be an empty twin of one on another node.
     func admitVolume(_ name: String, driver: Driver) async throws(SwarmError)
     func now() -> Timestamp

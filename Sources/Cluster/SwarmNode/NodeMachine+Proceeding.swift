@@ -337,7 +337,9 @@ extension StoreChange {
         {
             return false
         }
-        if new.hasFoundData, old.status.mounts != new.status.mounts || old.status.state != new.status.state { return false }
+        if new.hasFoundData, old.status.mounts != new.status.mounts || old.status.state != new.status.state {
+            return false
+        }
         // A move waits for prepared tasks, and a record for the first start.
         if new.volumeClaims != nil, old.status.state != new.status.state, new.status.state >= .ready { return false }
         if new.status.state < .running { return new.status.state != .ready || !new.isStandby }

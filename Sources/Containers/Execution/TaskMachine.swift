@@ -73,7 +73,7 @@ package struct TaskMachine: Sendable, Equatable {
         awaitsVolumes = task.volumeWait == .arriving
         isQuarantined = task.quarantine != nil
         awaitsLease = isFenced || task.options.fenceAfter != nil
-        isStorageFree = task.writableStorage.isEmpty && task.devices == nil
+        isStorageFree = task.writableStorage.isEmpty && task.devices == nil && task.volumeClaims == nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
     }

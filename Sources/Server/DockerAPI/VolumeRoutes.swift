@@ -27,6 +27,7 @@ extension EngineRoutes {
             if HostAccess.reachesHost(driver) {
                 try request.requireHostAccess(to: "create a volume whose options can mount the node's files")
             }
+            if let name = body.Name { try await node.admitVolume(name, driver: driver) }
             let volume = try await node.volumes.createVolume(body.Name, driver: driver, labels: body.Labels ?? [:])
             RequestNotes.note("volume", name: volume.name, labels: volume.labels)
             await publish("create", volume.name, driver: volume.driver)

@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "clinux_write_watch.h"
+#include "clinux_file.h"
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/fanotify.h>

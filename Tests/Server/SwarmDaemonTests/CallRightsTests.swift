@@ -19,6 +19,7 @@ struct CallRightsTests {
 
     private static let open: Set = [
         "ca.roots", "ca.challenge", "ca.enrol", "ca.reenrol", "ca.managers", "node.addresses", "node.claim",
+        "swarm.leader",
     ]
     private static let forNodes: Set = [
         "audit.report", "encryption.keys", "images.authorize", "images.locate", "images.read", "images.removal",

@@ -34,11 +34,14 @@ package struct StopWait {
         let second: SingleWriterWait? = SingleWriterWait(of: task, in: store)
         singleWriter = found.isEmpty ? second : nil
         oldService = writers.oldService(awaitedBy: task)
-        let awaitsUser: Bool = second != nil || oldService != nil
+        let awaitsUser: Bool = second != nil || oldService != nil || DatabaseWait(of: task, in: store) != nil
         guard !found.isEmpty || awaitsUser else { return nil }
         let longest: Duration = found.map(\.longestStop).max() ?? .zero
         let wait: Duration = max(Reconciler.maximumStopWait, longest + Reconciler.stopWaitMargin)
-        let isStrict: Bool = isFenced || awaitsUser || !rivals.isEmpty || found.contains(where: \.mayHoldLease)
+        // The slot's own volumes are in no spec, and have one writer too.
+        let hasOwnVolume: Bool = task.volumeClaims?.contains { $0.path != nil } == true
+        let isStrict: Bool =
+            isFenced || hasOwnVolume || awaitsUser || !rivals.isEmpty || found.contains(where: \.mayHoldLease)
         deadline = isStrict ? nil : max(task.startAfter ?? .zero, task.handoverAt ?? task.createdAt) + wait
     }
 

@@ -37,7 +37,8 @@ extension Workspace {
         // These were placed before the leader knew of the data, and would start without it.
         for other in holder.others where other.volumeWait == nil {
             let needed: [TrackedVolume] = store.slotVolumes(of: service, slot: other.slot, on: node.id, in: other.spec)
-            guard needed.contains(where: { !other.claims($0.name) && $0.slot?.namedVolume == nil }) else { continue }
+            guard needed.contains(where: { !other.claims($0.name) && $0.slot?.namedVolume == nil && $0.isFor(other) })
+            else { continue }
             if other.isReplacing { endReplacement(by: other, as: .cancelled) }
             replaceAtOnce(store.tasks[other.id] ?? other, of: service)
         }

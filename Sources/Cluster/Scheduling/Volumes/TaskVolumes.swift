@@ -35,7 +35,10 @@ struct TaskVolumes {
         let parent: Service? = store.parent(of: own.spec)
         let names: [String] =
             parent == nil
-            ? store.trackedVolumes(of: own, slot: slot, in: task.spec) : store.trackedVolumes(ofCommand: own)
+            ? store.trackedVolumes(of: own, slot: slot, in: task.spec).filter {
+                store.volumes[$0]?.isFor(task) != false
+            }
+            : store.trackedVolumes(ofCommand: own)
         let home: FolderHomes.Home? = store.home(of: own, slot: slot, in: task.spec)
         guard let first = names.first ?? home?.subject else { return nil }
         (self.task, self.service, self.names, subject) = (task, parent ?? own, names, first)
@@ -102,6 +105,13 @@ struct TaskVolumes {
         }
         var (binding, found): ([TrackedVolume], ObjectID?) = ([], nil)
         for record in records {
+            if record.candidateNodes == [], !record.isExternal {
+                subject = record.name
+                return .waits(
+                    .dataLost,
+                    "waits for its data: copy it to a node and run `swarmctl volume adopt --node NODE \(subject)`, or "
+                        + "run `swarmctl volume start-empty \(subject)`")
+            }
             let candidates: [Node] = store.candidates(for: record, suiting: service)
             found = found ?? candidates.first?.id
             guard candidates.count > 1, store.lossPolicy(ofVolume: record.name) == .wait else { continue }

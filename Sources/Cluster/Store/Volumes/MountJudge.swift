@@ -228,7 +228,7 @@ package struct MountJudge {
         } else if service.spec.options.volumeOnLoss == .restore {
             warn(&verdict, "is not restored automatically: all services that write to it need volume.on-loss=restore")
         }
-        if let record, let found = record.candidateNodes {
+        if let record, let found = record.candidateNodes, !found.isEmpty {
             let usable: Int = store.candidates(for: record, suiting: service).count
             let nodes: String = found.compactMap { store.nodes[$0]?.displayName }.sorted().joined(separator: ", ")
             let effect: String =

@@ -73,6 +73,11 @@ extension ObjectStore {
     }
 }
 
+extension TrackedVolume {
+    /// A cache's canary could not start beside the stable task on the same files, so it gets a new unnamed volume.
+    package func isFor(_ task: SwarmTask) -> Bool { task.isCanary != true || slot == nil || database?.isCache != true }
+}
+
 extension Mount {
     package var isUnnamedVolume: Bool { ["", "volume"].contains(type ?? "") && source?.isEmpty != false }
 }

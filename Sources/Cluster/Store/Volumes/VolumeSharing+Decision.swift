@@ -10,6 +10,7 @@ extension VolumeSharing {
         let mounts: [VolumeMount] = commonMounts(of: service)
         guard !mounts.isEmpty, !spec.isGlobal, !spec.isSidecar, !spec.isOneOff else { return nil }
         let own: [String] = mounts.filter(\.holdsMemberData).map { $0.name(inSlot: 1) }
+        let isMounted: Bool = own.contains { store.volumes[$0]?.isExternal == true }
         let container: ContainerSpec? = spec.taskTemplate.containerSpec
         let isServer: Bool = Database(serverOf: container) != nil
         let isMember: Bool = Database.isClusterMember(container)
@@ -23,7 +24,7 @@ extension VolumeSharing {
         let isSpread: Bool = spec.settingForSpreading != nil
         // A database that has had one server does not become a cluster by scaling.
         let isNew: Bool = old?.volumeSharing != .together && own.allSatisfy { store.volumes[$0]?.hasData != true }
-        if isMember || isServer && (isSpread || isNew), !own.isEmpty, !spec.isJob { return .never }
+        if isMember || isServer && (isSpread || isNew), !own.isEmpty, !isMounted, !spec.isJob { return .never }
         return isSpread || isMember ? nil : .together
     }
 

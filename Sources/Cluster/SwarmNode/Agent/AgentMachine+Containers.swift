@@ -24,8 +24,10 @@ extension AgentMachine {
         var spec = try template.expand(task.spec.containerSpec ?? ContainerSpec())
         let claimed = task.genericEnvironment
         if !claimed.isEmpty { spec.env = (spec.env ?? []) + claimed }
+        // A sidecar has its partner's copy of a named volume.
+        let claims: [VolumeClaim] = (task.partnerID.flatMap { tasks[$0] } ?? task).volumeClaims ?? []
         for (index, mount) in (spec.mounts ?? []).enumerated() where mount.isLocalVolume {
-            let copy = task.volumeClaims?.first { $0.namedVolume != nil && $0.path == mount.mountPoint }
+            let copy = claims.first { $0.namedVolume == mount.source }
             if let copy { spec.mounts?[index].source = copy.name }
         }
         // By this, a database tells an empty replacement of its volume from its first start.

@@ -32,6 +32,8 @@ package struct AgentMachine: Sendable {
     private(set) var found: [String: ContainerInfo]?
     /// Exits that were heard of before it was known what the runtime holds.
     private var earlyExits: [String: Int] = [:]
+    /// The findings of containers that no task has adopted yet.
+    private var earlyFindings: [String: [MountFinding]] = [:]
     private static let earlyExitsMax = 4096
     private var isLeaving = false
     /// The assignment is of before the restart.
@@ -220,6 +222,7 @@ package struct AgentMachine: Sendable {
         }
         isNetworkStale = isNetworkStale || found?.isEmpty == false
         found = [:]
+        earlyFindings = [:]
         return effects
     }
 
@@ -262,6 +265,9 @@ package struct AgentMachine: Sendable {
         _ = machine.setFence(leaseHolder(for: task)?.fence, at: time)
         machine.hostModePorts = numbered(machine.hostModePorts)
         if let info, info.state == .running { _ = machine.receive(.imageVolumesFound(info.imageVolumes), at: time) }
+        if let info, !task.status.state.isTerminal {
+            _ = machine.receive(.mountsFound(earlyFindings[info.id] ?? info.mountFindings), at: time)
+        }
         taskIDsByContainer[containerID] = task.id
         let event: TaskEvent
         switch info?.state {
@@ -339,6 +345,14 @@ package struct AgentMachine: Sendable {
         noteUnadopted(event)
         switch event {
         case .started, .signalled, .execEnded, .runtimeRestarted: return []
+        case .mounts(let containerID, let findings):
+            guard let id = taskIDsByContainer[containerID] else {
+                if found?.isEmpty != true, earlyFindings.count < Self.earlyExitsMax {
+                    earlyFindings[containerID] = findings
+                }
+                return []
+            }
+            return step(id, at: time) { $0.receive(.mountsFound(findings), at: time) }
         case .exited(let containerID, let code, let oomKilled, _, let cause):
             guard let id = taskIDsByContainer[containerID] else { return [] }
             if oomKilled { counts.ranOutOfMemory(tasks[id]) }
@@ -359,7 +373,7 @@ package struct AgentMachine: Sendable {
     /// What happens to a container before its task is known here must not be lost: it is adopted as it is then.
     private mutating func noteUnadopted(_ event: ContainerEvent) {
         switch event {
-        case .started, .signalled, .execEnded, .runtimeRestarted: break
+        case .started, .signalled, .execEnded, .mounts, .runtimeRestarted: break
         case .exited(let containerID, let code, _, _, _):
             guard taskIDsByContainer[containerID] == nil else { return }
             if found == nil, earlyExits.count < Self.earlyExitsMax { earlyExits[containerID] = code }

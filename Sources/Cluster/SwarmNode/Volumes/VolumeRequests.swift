@@ -63,6 +63,7 @@ struct VolumeRequests {
             try replace(try record(name), with: .existing, on: node)
         case .adopt(let name, let node, let stack), .track(let name, let node, let stack):
             try track(name, on: node, stack: stack)
+        case .noteMounted(let volume): draft.note(volume, id: id)
         case .cancel(let id): try cancel(id)
         case .setLossPolicy(let policy):
             guard var cluster = store.cluster else { throw SwarmError(.notFound, "cluster default not found") }
@@ -301,7 +302,7 @@ extension VolumeCommand {
         case .restore(let name, _, _, _): "restore volume \(name)"
         case .startEmpty(let name, _): "give up volume \(name)"
         case .adopt(let name, _, _), .track(let name, _, _): "use volume \(name)"
-        case .cancel, .noteCandidates, .setLossPolicy, .report: nil
+        case .cancel, .noteCandidates, .noteMounted, .setLossPolicy, .report: nil
         }
     }
 }

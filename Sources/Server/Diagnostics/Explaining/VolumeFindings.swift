@@ -43,15 +43,9 @@ struct VolumeFindings {
     func findings(of node: Node) -> [ExplainFinding] {
         let held: [VolumeText] = context.volumes(named: context.store.volumes.owned(by: node.id).map(\.name))
         let incoming: [String] = context.store.volumes.activeOperations.filter { $0.node == node.id }.flatMap(\.names)
-        var overview: ExplainFinding? = finding(
+        let overview: ExplainFinding? = finding(
             .info, "volumes", "the node holds the data of \(Wording.count(held.count, "volume"))", held
         ) { "\($0.place), \($0.lastBackup)" }
-        if node.spec.availability == "drain", !node.isDown {
-            overview?.remedies = [
-                "A drain leaves the volumes of sticky slots, and those that no service names. Before you remove the "
-                    + "node, move them with `swarmctl volume move --node NODE VOLUME`."
-            ]
-        }
         let lost: [VolumeText] = held.filter { $0.health.isAwaited }
         var choice: ExplainFinding? = finding(
             .problem, "volume-lost", "tasks wait for \(Wording.count(lost.count, "lost volume"))", lost, \.place)

@@ -110,10 +110,11 @@ struct WaitFindings {
             return "members stop one at a time, and the primary last"
         case .handover where task.options.disruptionMax != nil, .replacement where task.options.disruptionMax != nil:
             return "tasks stop only while disruption.max allows it"
+        case .silentNode where status.reason == .awaitsFence, .downNode where status.reason == .awaitsFence:
+            return status.err
         case .silentNode where task.mayHoldLease, .downNode where task.mayHoldLease:
-            return
-                "it is replaced once its lease of \(Wording.duration(task.options.fenceAfter ?? .zero)) has surely "
-                + "ended"
+            let lease: Duration = task.options.fenceAfter ?? task.fence?.terms.lease ?? .zero
+            return "it is replaced once its lease of \(Wording.duration(lease)) has surely ended"
         case .handover: return "that task stops once both nodes respond, and it is not the last one that serves"
         case .restartDelay:
             let delay = task.restartBackoff.map { Duration.nanoseconds($0) } ?? task.spec.restartDelay
@@ -163,6 +164,7 @@ struct WaitFindings {
     }
 
     private func stopProgress(of task: SwarmTask) -> String {
+        if task.status.reason == .awaitsFence, let text = task.status.err { return "out of reach (\(text))" }
         if task.mayHoldLease, context.store.nodes[task.nodeID ?? ""]?.status.state != "ready" {
             return "out of reach, and may run until its lease has ended"
         }

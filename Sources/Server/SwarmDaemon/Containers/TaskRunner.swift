@@ -120,7 +120,7 @@ final class TaskRunner {
                 driver.step(.agent(.task(task, .leased)), of: generation)
             }
         } catch {
-            driver.step(.agent(.task(task, .leaseFailed("fence.after: \(error)"))), of: generation)
+            driver.step(.agent(.task(task, .leaseFailed("fencing: \(error)"))), of: generation)
             // The container has just exited.
             guard error.code != .notFound else { return }
             context.logger.error(

@@ -135,6 +135,7 @@ final class NodeDriver {
         loadExchange.receive(event)
         unusedResources.receive(event)
         if case .gossip(let gossip) = event { observeGossip?(gossip) }
+        if case .peer(_, let source) = event { session?.takeover.noteMessage(from: source, in: store) }
         if case .peer(.raft, _) = event, let session {
             // With a damaged log, the node may have forgotten its votes. Its answers could undo committed entries.
             guard session.damage == nil else { return }
@@ -269,6 +270,7 @@ final class NodeDriver {
     private func send(_ message: PeerMessage, to route: PeerRoute) {
         // Peers would count a manager's message under a worker's certificate as a violation.
         guard let session, !message.needsManager || session.hasManagerCertificate else { return }
+        if case .toAgent = message.withoutFields, !mayContact(route.nodeID) { return }
         let message = UnusedResources.annotate(loadExchange.annotate(message), from: store)
         session.links.send(tracer?.annotate(message) ?? message, to: session.complete(route))
     }

@@ -1,6 +1,7 @@
 // Opening files of a container without ever leaving its file system.
 #ifndef CLINUX_FILE_H
 #define CLINUX_FILE_H
+#include <stdbool.h>
 /// Opens the regular file `path` for reading as if `root` were the root directory: symbolic links and `..` cannot lead
 /// out of it. Returns a descriptor, or -1 with errno.
 int clinux_open_in_root(const char *root, const char *path);
@@ -23,4 +24,11 @@ int clinux_sync_file_system(int descriptor);
 long clinux_splice_to_file(int pipe, int file, long offset, long count);
 /// Frees a range of a file and keeps its size. Returns 0, or -1 with errno.
 int clinux_punch_hole(int file, long offset, long count);
+/// Returns the descriptor of a fanotify(7) group that never blocks and loses no event. These calls fail as open(2) does.
+int clinux_write_watch_open(void);
+/// Begins or ends the watch of the mount through which `file` was opened. `file` may have O_PATH.
+int clinux_write_watch_mark(int group, int file, bool is_watched);
+/// Returns a descriptor of the next event's file, which the caller closes. Without `is_modified`, the file was only
+/// closed after it had been open for writing.
+int clinux_write_watch_next(int group, bool *is_modified);
 #endif
