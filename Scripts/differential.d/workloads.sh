@@ -35,3 +35,49 @@ leaving() {
 }
 temporary_file() { deploy "$(leaving 200)"; }
 temporary_file_in_reserve() { deploy "$(leaving 30)"; }
+
+# These only create their services. moving.sh updates them, and takes their nodes away.
+moving=(stateless_stack cache traefik portainer_agent nfs_replicas)
+# A workload without a count has a task on each node.
+declare -A task_counts=([stateless_stack]=4 [cache]=1 [traefik]=1 [nfs_replicas]=2)
+# A probe gets an address and a port. The default asks for a page.
+declare -A probes=([cache]=saves_key [traefik]=answers_ping)
+endpoint_mode() { if [ "$mode" = ingress ]; then echo vip; else echo dnsrr; fi; }
+# create PORT FLAGS... IMAGE [COMMAND...]
+create() {
+  on ctl 1 service create --detach --no-resolve-image --name "$service" --init --endpoint-mode "$(endpoint_mode)" \
+    --publish "mode=$mode,target=$1" "${@:2}"
+}
+
+stateless_stack() {
+  on ctl 1 stack deploy --detach --resolve-image never -c - "$service" <<YAML
+x-base: &base {image: "busybox:latest", init: true, deploy: {replicas: 2, endpoint_mode: $(endpoint_mode)}}
+services:
+  web: {<<: *base, command: httpd -f -h /www, ports: [{target: 80, mode: $mode}]}
+  worker: {<<: *base, command: "sh -c 'date >/tmp/started; exec sleep 1000d'"}
+YAML
+}
+
+# Each probe makes Redis write to its image's VOLUME.
+cache() { create 6379 redis:debian redis-server --protected-mode no; }
+saves_key() { [ "$(printf 'SET key value\r\nSAVE\r\nQUIT\r\n' | on client timeout 5 busybox nc "$1" "$2" | grep -c OK)" = 3 ]; }
+
+traefik() {
+  create 80 --mount "type=bind,src=$traefik,dst=/traefik,readonly" --mount "type=bind,src=$work/disk,dst=/var/log/traefik" \
+    busybox:latest /traefik --global.checkNewVersion=false --global.sendAnonymousUsage=false --entryPoints.web.address=:80 \
+    --ping.entryPoint=web --log.level=INFO --log.filePath="/var/log/traefik/$service.log" \
+    --accessLog.addInternals --accessLog.filePath="/var/log/traefik/$service-access.log"
+}
+answers_ping() { on client curl -fs -m 2 -o /dev/null "http://$1:$2/ping"; }
+
+# A script stands in for the agent. It has the agent's mode and mounts, and uploads a file into a volume.
+portainer_agent() {
+  create 80 --mode global --mount type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock \
+    --mount type=bind,src=/var/lib/docker/volumes,dst=/var/lib/docker/volumes busybox:latest \
+    sh -ec 'test -S /var/run/docker.sock; date >/var/lib/docker/volumes/browsed/_data/$HOSTNAME; exec httpd -f -h /www'
+}
+
+nfs_replicas() {
+  create 80 --replicas 2 --mount "type=bind,src=$work/share,dst=/data" busybox:latest \
+    sh -ec 'date >/data/$HOSTNAME; exec httpd -f -h /www'
+}
