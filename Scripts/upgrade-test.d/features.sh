@@ -1,9 +1,11 @@
 # The feature level during and after an upgrade, and a change that waits for an admin. Source it after safeguards.sh.
 # shellcheck disable=SC2154
 walled_port=8087
+# It is the release's until the swarm stores something that the release would get wrong.
+level_in_use=${release_levels[$release]}
 
-# has_levels NODE LEVEL: that manager reports this level of the swarm, and the release's as the level in use.
-has_levels() { [ "$(api "$1" /swarmd/features | jq -r '"\(.Level) \(.LevelInUse)"')" = "$2 ${release_levels[$release]}" ]; }
+# has_levels NODE LEVEL: that manager reports this level of the swarm, and the expected level in use.
+has_levels() { [ "$(api "$1" /swarmd/features | jq -r '"\(.Level) \(.LevelInUse)"')" = "$2 $level_in_use" ]; }
 # knows_nodes NODE LEVELS: the levels of node 1 to node 3, as that manager reports them.
 knows_nodes() { [ "$(api "$1" /swarmd/features | jq '.Nodes | sort_by(.Hostname)[].Level' | xargs)" = "$2" ]; }
 # check_levels LEVEL: every manager knows what each node runs, and reports that level of the swarm.
