@@ -1,4 +1,4 @@
-"""The tasks of the trial `ordinary-faults`: outage_task.py client|server. Each reports to /trial/events."""
+"""The tasks of the trial `ordinary-faults`: outage_task.py client|server. Each reports to /var/log/trial/events."""
 
 import fcntl
 import itertools
@@ -8,7 +8,7 @@ import sys
 import threading
 import time
 
-EVENTS: int = os.open("/trial/events", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+EVENTS: int = os.open("/var/log/trial/events", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 
 
 def record(kind: str, at: float | None = None) -> None:
@@ -75,7 +75,7 @@ if __name__ == "__main__":
     record("start")
     try:
         slot = os.environ["TASK"].rsplit(".", 1)[0]
-        fcntl.flock(os.open(f"/trial/{slot}", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(os.open(f"/var/log/trial/{slot}", os.O_CREAT), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         record("duplicate")
     {"client": run_client, "server": serve}[sys.argv[1]]()

@@ -38,7 +38,7 @@ class Trial:
         swarmctl(
             self.ground, "service", "create", "--no-resolve-image", "--name", name, "--network", "app",
             "--env=NODE={{.Node.Hostname}}", "--env=TASK={{.Task.Name}}", "--env=RES_OPTIONS=timeout:1 attempts:1",
-            f"--mount=type=bind,src={self.shared},dst=/trial",
+            f"--mount=type=bind,src={self.shared},dst=/var/log/trial",
             *[f"--mount=type=bind,src={path},dst={path},readonly" for path in directories],
             *flags, "busybox:latest", PYTHON, "-IS", f"{HERE}/outage_task.py", role,
         )  # fmt: skip

@@ -109,7 +109,7 @@ create_remote_objects() {
   cluster start 3
   eventually 60 "the end of the rotation" reports /swarm '.RootRotationInProgress | not'
   eventually 30 "the sticky slot to wait" waits_for_node sticky
-  cluster ctl 3 swarm leave
+  cluster ctl 3 swarm leave --force
   eventually 60 "node 3 to be down" reports /nodes/node3 '.Status.State == "down"'
   cluster kill 3
 }

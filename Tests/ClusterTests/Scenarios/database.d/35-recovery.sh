@@ -15,9 +15,10 @@ services:
 volumes: {data: {}, files: {}}
 YAML
 said=$(ctl stack plan -c "$CLUSTER_DIR/wiki.yml" --resolve-image never wiki 2>&1 || true)
-for line in 'wiki_data .*follows its task' '/cache .*lost with the task' 'at /cache is not backed up'; do
+for line in 'wiki_data .*follows its task' '/cache .*follows its task'; do
   finds "$line" <<<"$said" || fail "the plan lacks '$line': $said"
 done
+! finds 'at /cache is not backed up' <<<"$said" || fail "the plan warns of a volume that nothing has written to: $said"
 succeeds stack deploy -c "$CLUSTER_DIR/wiki.yml" --resolve-image never wiki
 await_starts wiki_files 1
 

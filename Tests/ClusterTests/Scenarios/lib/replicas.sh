@@ -39,17 +39,18 @@ has_quorum() { [ "$(sql "select count(*) from pg_stat_replication where sync_sta
 await_members() { await_roles postgres_db; eventually 60 "two synchronous replicas" has_quorum; }
 
 # start_writer NODE: a client of db:5432, which is removed with the stack.
+# It writes below /var/log, because another folder would bind the next writer to this one's node.
 start_writer() {
   install -D -m 666 /dev/null "$records/rows"
   create writer --network postgres_default --secret postgres_password --constraint "node.hostname==node$1" \
-    --env ROW_PAUSE_SECONDS=0.05 --mount "type=bind,source=$records,target=/records" --user root \
+    --env ROW_PAUSE_SECONDS=0.05 --mount "type=bind,source=$records,target=/var/log/records" --user root \
     --mount "type=bind,source=$root/Scripts/trials.d/rows.py,target=/rows.py,readonly" \
-    --label com.docker.stack.namespace=postgres postgres-ha python3 /rows.py write postgres db /records/rows
+    --label com.docker.stack.namespace=postgres postgres-ha python3 /rows.py write postgres db /var/log/records/rows
   keeps_rows
 }
 has_more_rows() { (($(wc -l <"$records/rows") > $1 + 10)); }
 # keeps_rows: the database takes rows, and has all that it has acknowledged.
 keeps_rows() {
   eventually 60 "the database to take rows" has_more_rows "$(wc -l <"$records/rows")"
-  inside writer python3 /rows.py check postgres db /records/rows || fail "acknowledged rows are lost"
+  inside writer python3 /rows.py check postgres db /var/log/records/rows || fail "acknowledged rows are lost"
 }

@@ -10,11 +10,11 @@ manager=$(home cache_redis-1)
 install -D -m 666 /dev/null "$records/rows"
 # shellcheck disable=SC2016 # the task expands the variables
 create writer --network cache_default --secret redis_password --constraint "node.hostname==node$manager" \
-  --mount "type=bind,source=$records,target=/records" redis-sentinel bash -c '
+  --mount "type=bind,source=$records,target=/var/log/records" redis-sentinel bash -c '
     export REDISCLI_AUTH=$(</run/secrets/redis_password)
     while sleep 0.02; do
       row=$EPOCHREALTIME
-      [ "$(timeout 3 redis-cli -h redis sadd rows $row)" != 1 ] || echo $row >>/records/rows
+      [ "$(timeout 3 redis-cli -h redis sadd rows $row)" != 1 ] || echo $row >>/var/log/records/rows
     done'
 count_lost() {
   eventually 60 "Redis to take writes" has_more_rows "$(wc -l <"$records/rows")"
