@@ -15,6 +15,7 @@ struct SecondServerCheck {
     func check(_ service: Service) throws(SwarmError) -> [String] {
         let spec: ServiceSpec = service.spec
         let old: Service? = store.services[service.id]
+        if refuses, let old { try requireOneSlot(of: service, was: old) }
         guard spec != old?.spec, spec.keepsStartingTasks || spec.isOneOff, !spec.writableStorage.isEmpty,
             !store.mutations.contains(.allowsSecondWriter)
         else { return [] }
@@ -30,6 +31,19 @@ struct SecondServerCheck {
         guard spec.awaitedServices.isEmpty, old?.spec.taskTemplate != spec.taskTemplate || old?.spec.replicas == 0
         else { return [] }
         return warning(about: service).map { [$0] } ?? []
+    }
+
+    /// A further slot would start an empty database on its own unnamed volume, behind the same address.
+    private func requireOneSlot(of service: Service, was old: Service) throws(SwarmError) {
+        guard old.spec.settingForSeveralTasks == nil, service.spec.settingForSpreading == nil,
+            let setting = service.spec.settingForSeveralTasks,
+            let own = store.volumes.slots.names(of: service.id).compactMap({ store.volumes[$0] })
+                .filter({ $0.slot?.namedVolume == nil && $0.database?.isCache == false }).compactMap(\.slot).onlySlot
+        else { return }
+        throw SwarmError(
+            .failedPrecondition,
+            "service \(service.spec.name) cannot have \(setting): its further tasks would start without the database "
+                + "at \(own.path). Run one task, or set the option volume.per-node if they are to be separate members")
     }
 
     private func conflictBetweenSlots(of service: Service) -> DatabaseUse.Conflict? {
@@ -79,4 +93,9 @@ struct SecondServerCheck {
         }
         return nil
     }
+}
+
+extension [SlotMount] {
+    /// A cluster that was scaled to 0 still has the volumes of several slots.
+    fileprivate var onlySlot: SlotMount? { Set(map(\.slot)).count == 1 ? first : nil }
 }
