@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Glibc
 import Ports
 import SwarmCore
 
@@ -159,7 +160,18 @@ struct ControlGroup: Sendable {
 
 /// Small files of the kernel as text.
 enum TextFile {
+    /// Foundation reads only the first page of a file in `/proc`, whose size is 0.
     static func read(_ path: String) -> String? {
-        FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) }
+        let file: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        var bytes: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 4096)
+        while true {
+            let count: Int = unsafe Glibc.read(file, &chunk, 4096)
+            if count == 0 { return String(decoding: bytes, as: UTF8.self) }
+            guard count > 0 || errno == EINTR else { return nil }
+            bytes += chunk.prefix(max(count, 0))
+        }
     }
 }
