@@ -125,6 +125,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
             task.defaultLogDriver = store.cluster?.spec.taskDefaults?.logDriver
         }
         draft.put(.task(task))
+        if task.volumeNode != nil { takeCopies(along: task, of: service) }
         return task
     }
 

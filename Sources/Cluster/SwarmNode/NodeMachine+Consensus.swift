@@ -8,6 +8,17 @@ import SwarmModel
 
 /// The log: what is agreed, by whom, and what becomes of it.
 extension NodeMachine {
+    /// The state of consensus in a line, for transcripts.
+    package var consensusSummary: String {
+        let members = raft.membership
+        func names(_ set: Set<MemberID>) -> String {
+            set.map { nodeIDs[$0] ?? String($0) }.sorted().joined(separator: " ")
+        }
+        return "term \(raft.hardState.term) last \(raft.log.lastIndex) commit \(raft.commitIndex) "
+            + "voters [\(names(members.voters))] before [\(names(members.outgoing))] "
+            + "learners [\(names(members.learners))]\(isDismissed ? " dismissed" : "")"
+    }
+
     mutating func recover(_ state: RecoveredState, at now: Instant, time: Timestamp) -> [NodeEffect] {
         if !state.snapshot.isEmpty {
             do throws(SwarmError) {

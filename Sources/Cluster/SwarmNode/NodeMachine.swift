@@ -178,16 +178,6 @@ package struct NodeMachine: Sendable {
     package var ahead: (writes: Int, store: ObjectStore)? {
         manager.map { ($0.pipeline.count, $0.pipeline.store) }
     }
-    /// The state of consensus in a line, for transcripts.
-    package var consensusSummary: String {
-        let members = raft.membership
-        func names(_ set: Set<MemberID>) -> String {
-            set.map { nodeIDs[$0] ?? String($0) }.sorted().joined(separator: " ")
-        }
-        return "term \(raft.hardState.term) last \(raft.log.lastIndex) commit \(raft.commitIndex) "
-            + "voters [\(names(members.voters))] before [\(names(members.outgoing))] "
-            + "learners [\(names(members.learners))]\(isDismissed ? " dismissed" : "")"
-    }
 
     /// Whether consensus needs to be woken: a single leader has nobody to send heartbeats to, and who was dismissed
     /// does not campaign. A leader that removes itself leads until that is agreed.

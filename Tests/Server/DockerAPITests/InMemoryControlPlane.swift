@@ -57,6 +57,7 @@ final class InMemoryControlPlane: ControlPlane {
 
     func snapshot() -> ObjectStore { state.withLock { $0.store } }
     func read() -> ObjectStore { snapshot() }
+    func contents(ofVolumes names: [String], for principal: Principal) -> VolumeContents { VolumeContents() }
     func admitVolume(_ name: String, driver: Driver) {}
     func volumesNamedByServices(among names: [String]) -> [String] { names.filter { $0.hasPrefix("named-by-") } }
     func now() -> Timestamp { Timestamp(nanoseconds: 1_800_000_000_000_000_000) }

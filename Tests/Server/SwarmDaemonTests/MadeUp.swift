@@ -63,6 +63,8 @@ enum MadeUp {
                 case is TaskMove.State.Type: [TaskMove.State.started, .completed, .cancelled, .failed][dice.roll(4)]
                 case is TaskReplacement.Reason.Type: TaskReplacement.Reason.allCases[dice.roll(4)]
                 case is VolumeOrigin.Type: [VolumeOrigin.existing, .staged][dice.roll(2)]
+                case is MountFinding.Place.Type: [MountFinding.Place.unnamed, .disk][dice.roll(2)]
+                case is Database.Type: Database.allCases[dice.roll(Database.allCases.count)]
                 case is TaskPort.Type: TaskPort(UInt16(1 + dice.roll(999)))
                 case is Listeners.State.Type: [Listeners.State.open, .loopback][dice.roll(2)]
                 case is VolumeWait.Type: [VolumeWait.dataLost, .arriving][dice.roll(2)]

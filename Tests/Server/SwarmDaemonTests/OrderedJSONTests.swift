@@ -66,7 +66,7 @@ import Testing
                 // These fields are private, so the API does not write them.
                 (status.isNotReady, status.isInterrupted) = (nil, nil)
                 (status.isChecked, status.listeners, status.reasonDigest) = (nil, nil, nil)
-                (status.imageVolumes, status.roleReport) = (nil, nil)
+                (status.imageVolumes, status.roleReport, status.mounts, status.fenceNumber) = (nil, nil, nil, nil)
                 value = try #require(status as? Value)
             }
             let data = Data(try OrderedJSON.encode(value))

@@ -1,7 +1,7 @@
 /// The swarm's record of the nodes on whose disks a service has written to bind mounts. It outlives the service.
 package struct FolderHomes: ResourcePayload, Equatable {
     package static let kind: String = "folder-homes"
-    /// Further services are not bound.
+    /// Beyond it, removed services are forgotten, and then further services are not bound.
     package static let maximumCount: Int = 5000
 
     /// The folders that one node has.

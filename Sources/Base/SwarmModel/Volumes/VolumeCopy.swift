@@ -38,7 +38,7 @@ package struct VolumeClaim: Sendable, Hashable, Codable {
     package var origin: VolumeOrigin?
     /// Set if the volume is its slot's own. The container gets it at this path, whatever name the spec has there.
     package var path: String?
-    /// The name in the spec, if it has one there. With the origin `existing`, the node's volume of that name is the copy.
+    /// The name in the spec, if it has one. With the origin `existing`, the node's volume of that name is the copy.
     package var namedVolume: String?
 
     package init(name: String, copy: VolumeCopy, origin: VolumeOrigin?) {

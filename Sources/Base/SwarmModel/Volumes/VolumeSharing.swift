@@ -7,13 +7,16 @@ package enum VolumeSharing: String, Sendable, Codable {
     /// They are members of a cluster, and no two of them have the same copy.
     case never
 
-    private static let otherFolders: [String] = [
-        "conf", "cert", "secret", "backup", "archive", "snapshot", "plugin", "entrypoint",
+    /// They also count in the plural.
+    private static let otherWords: Set<Substring> = [
+        "conf", "config", "cert", "certificate", "secret", "backup", "archive", "snapshot", "plugin", "entrypoint",
     ]
 
     /// Whether a cluster's member keeps its own data at this normalized path, and not what all members read or save.
     package static func isForOneMember(_ path: String) -> Bool {
-        let isOther: Bool = !path.hasSuffix("/configdb") && otherFolders.contains { path.contains($0) }
+        let isOther: Bool = path.split { !$0.isLetter }.contains { word in
+            otherWords.contains(word.hasSuffix("s") ? word.dropLast() : word)
+        }
         return !isOther && !ContainerPath.isTemporary(path) && !ContainerPath.isPath(path, in: "/etc")
     }
 }

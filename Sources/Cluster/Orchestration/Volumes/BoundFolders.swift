@@ -10,7 +10,7 @@ extension Workspace {
         var record: FolderHomes = store.volumes.folders[service.spec.name] ?? FolderHomes(of: service.spec)
         let isFreed: Bool = record.freedTasks?.contains(task.id) == true
         let written: [Mount] = isFreed ? [] : task.writtenFolders(of: service)
-        if !written.isEmpty, store.volumes.folders.count < FolderHomes.maximumCount {
+        if !written.isEmpty, makeRoom(for: record) {
             // A folder may be a mirror, so an upgraded swarm's admin confirms this rule first.
             guard store.featureLevel == .newest else { return awaitsOtherService = true }
             let slot: Int? = written.allSatisfy(\.isPerSlot) ? task.slot : nil
@@ -37,6 +37,15 @@ extension Workspace {
             if other.isReplacing { endReplacement(by: other, as: .cancelled) }
             replaceAtOnce(store.tasks[other.id] ?? other, of: service)
         }
+    }
+
+    /// At the limit, the record of a removed service gives way. Returns false if there is none.
+    private mutating func makeRoom(for record: FolderHomes) -> Bool {
+        let folders: FolderIndex = store.volumes.folders
+        guard folders.count >= FolderHomes.maximumCount, folders[record.service] == nil else { return true }
+        guard let unused = folders.all.first(where: { store.services.named($0.service) == nil }) else { return false }
+        draft.remove(.resource, FolderHomes.resourceID(of: unused.service))
+        return true
     }
 }
 

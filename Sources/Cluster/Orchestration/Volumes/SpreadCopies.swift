@@ -22,10 +22,10 @@ extension Workspace {
     }
 
     /// Returns whether the task has to wait for its node to rename a volume.
+    @discardableResult
     mutating func takeCopies(along task: SwarmTask, of service: Service) -> Bool {
         guard task.isLive, task.evictionDeadline == nil, let slot = task.slot, service.spec.mode.replicated != nil,
-            let node = (task.hasStarted ? task.nodeID : task.nodeID == nil ? task.volumeNode : nil)
-                .flatMap({ store.nodes[$0] }),
+            task.hasStarted || task.nodeID == nil, let node = task.dataNode.flatMap({ store.nodes[$0] }),
             node.spec.availability == "drain", node.status.state == "ready", !service.spec.isSidecar,
             !service.spec.options.placementSticky
         else { return false }
@@ -42,11 +42,13 @@ extension Workspace {
                 record.append(service.spec.name, to: \.services)
                 draft.passOn(name, to: &record, on: node.id)
                 draft.put(record)
-                if task.nodeID != nil { add([record.claim], to: task.id) }
+                // The slot's last task may still be stopping.
+                for writer in store.tasks(onNode: node.id)
+                where writer.hasSlot(of: task) && writer.hasStarted && !writer.isStopped {
+                    add([record.claim], to: writer.id)
+                }
             }
-            guard let record = store.volumes[own], record.origin == .existing, record.copy.id == task.id else {
-                continue
-            }
+            guard let record = store.volumes[own], record.origin == .existing, record.node == node.id else { continue }
             let since: Timestamp? = draft.base.resources[TrackedVolume.resourceID(of: own)]?.createdAt
             let end: Timestamp = min(since ?? now, now) + Self.renameTimeout
             if end > now {
@@ -68,11 +70,16 @@ extension Workspace {
             task.status.mounts?.contains(where: { $0.path == mount.path && $0.place != .volume }) != true,
             store.volumes[name]?.isExternal != true, store.volumes.count < TrackedVolume.maximumCount,
             !store.volumes.slots.names(of: service.id).compactMap({ store.volumes[$0] })
-                .contains(where: { $0.slot?.namedVolume == name && store.tasks[$0.copy.id]?.nodeID == node.id }),
+                .contains(where: { $0.slot?.namedVolume == name && store.tasks[$0.copy.id]?.dataNode == node.id }),
             store.hasUpgradedNodes
         else { return false }
         let targets: MoveTargets = moveTargets ?? MoveTargets(of: store, at: now)
         moveTargets = targets
         return targets.best(for: VolumeGroup(of: task, in: service), excluding: [node.id]) != nil
     }
+}
+
+extension SwarmTask {
+    /// The node whose copy of a named volume the task's slot had when the task was created, or has had since.
+    fileprivate var dataNode: ObjectID? { nodeID ?? volumeNode }
 }

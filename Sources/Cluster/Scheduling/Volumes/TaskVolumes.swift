@@ -186,7 +186,10 @@ struct TaskVolumes {
             record.append(service.spec.name, to: \.services)
             if record.stack == nil, let stack, name.hasPrefix(stack + "_") { record.stack = stack }
             if let move = draft.store.volumes.activeOperation(on: name), move.action == .move {
-                claims.append(VolumeClaim(name: name, copy: record.copy.successor(id: move.id), origin: .staged))
+                var claim: VolumeClaim = record.claim
+                claim.copy = record.copy.successor(id: move.id)
+                claim.origin = .staged
+                claims.append(claim)
             } else {
                 bring(&record, to: node)
                 claims.append(record.claim)

@@ -82,9 +82,10 @@ struct PlannedStops {
         ([task] + before.sidecars(ofTask: task.id)).contains { member in
             let own: [VolumeClaim] = (member.volumeClaims ?? []).filter { $0.path != nil }
             let mounts: [Mount] = member.spec.containerSpec?.mounts ?? []
-            return own.contains { operation.names.contains($0.name) } || mounts.contains { mount in
-                operation.names.contains(mount.source?.replacing("{{.Task.Slot}}", with: "\(task.slot ?? 0)") ?? "")
-            }
+            return own.contains { operation.names.contains($0.name) }
+                || mounts.contains { mount in
+                    operation.names.contains(mount.source?.replacing("{{.Task.Slot}}", with: "\(task.slot ?? 0)") ?? "")
+                }
         }
     }
 

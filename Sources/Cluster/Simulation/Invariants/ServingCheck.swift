@@ -56,8 +56,11 @@ struct ServingCheck {
         let slots: Set<String> = Set(live.filter { $0.isCanary != true }.map(\.displayName))
         guard isDrained || config.parallelism > 0 && config.parallelism < slots.count else { return nil }
         let quarantined: [String] = live.filter { $0.quarantine != nil }.map(\.displayName)
+        // A replica that shares the volume which is being moved cannot start before the stop either.
+        let moved: [String] = stops.operation(stopping: task)?.names ?? []
         let other: SwarmTask? = coming.first {
             $0.displayName != task.displayName && !quarantined.contains($0.displayName)
+                && ($0.volumeWait != .arriving || !moved.contains(where: $0.claims))
                 && ($0.status.state < .running || !isDrained && config.action != "continue")
         }
         return other.map { "waiting for \($0.containerName)" }

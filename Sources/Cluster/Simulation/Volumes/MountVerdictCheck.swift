@@ -57,8 +57,12 @@ struct MountVerdictCheck {
                 case .shared: storage != .trackedCopy && earlier.allSatisfy { $0.storage == storage }
                 case .lostWithTask: earlier.allSatisfy { $0.storage != storage }
                 }
+            // A spread replica that was placed before its service was scaled down has no claim.
+            let isOvertaken: Bool =
+                HomeKind(serviceNamed: task.serviceName) == .spread && service.spec.replicas <= 1
+                && task.volumeClaims == nil
             let isTrue: Bool =
-                hasFate && verdict.boundNode ?? node.id == node.id
+                (hasFate || isOvertaken) && verdict.boundNode ?? node.id == node.id
                 && (verdict.database == nil || verdict.database == program?.database)
             guard isTrue else {
                 throw Violation(

@@ -30,6 +30,7 @@ package struct MountJudge {
         let ownByPath: [String: VolumeMount] = Dictionary(own.map { ($0.path, $0) }) { first, _ in first }
         let declared: [MountVerdict] = mounts.compactMap { mount in
             guard let named = ownByPath[mount.mountPoint] else { return verdict(ofUntracked: mount, slot: slot) }
+            if let slot, let copy = ownCopy(of: named, slot: slot) { return verdict(of: copy, slot: slot) }
             let slots: [Int] = slot.map { [$0] } ?? (named.isPerSlot ? facts.backups.slots(of: service) : [1])
             let all: [MountVerdict] = slots.map { verdict(of: named, slot: $0) }
             var worst: MountVerdict? = MountVerdict.Backup.allCases.compactMap { state in
@@ -44,6 +45,12 @@ package struct MountJudge {
         let unnamed = UnnamedMounts(of: service, facts)
         let paths: [String] = unnamed.paths(amongImageVolumes: implied)
         return (declared + paths.map { verdict(ofUnnamedAt: $0, kind: .image, slot: slot) }).map(withFindings)
+    }
+
+    /// A spread replica that has taken its copy along has it under another name.
+    private func ownCopy(of mount: VolumeMount, slot: Int) -> VolumeMount? {
+        store.slotVolumes(of: service, slot: slot).first { $0.slot?.namedVolume == mount.name(inSlot: slot) }
+            .flatMap { record in record.slot.map { VolumeMount(record.name, of: $0) } }
     }
 
     private func withFindings(_ plain: MountVerdict) -> MountVerdict {
@@ -154,8 +161,8 @@ package struct MountJudge {
             if nodes.count > 1, !mount.isPerSlot {
                 warn(
                     &verdict,
-                    "is split: the tasks on \(nodes.prefix(10).joined(separator: ", ")) each see their node's own files. "
-                        + "To share one copy, let all its services have one replica or stay together, or use NFS")
+                    "is split: the tasks on \(nodes.prefix(10).joined(separator: ", ")) each see their own node's "
+                        + "files. To share one copy, let none of its services be spread, or use NFS")
             }
         } else if let record, store.isSeparate(service, from: record) || store.isKeptApart(service, from: record) {
             verdict.fateReason = "the tracked volume of that name is on \(record.hostname)"

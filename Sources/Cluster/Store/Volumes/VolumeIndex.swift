@@ -282,7 +282,7 @@ extension ObjectStore {
         return waits ? .wait : options.volumeOnLoss ?? cluster?.lossPolicy ?? .wait
     }
 
-    /// Unless the service says otherwise, only a database waits for an unnamed volume, and no spread replica for its copy.
+    /// By default, only a database waits for an unnamed volume, and no spread replica waits for its copy.
     package func lossPolicy(of service: Service, for volume: TrackedVolume?) -> VolumeLossPolicy {
         let options: ServiceOptions = service.spec.options
         guard let slot = volume?.slot, options.volumeOnLoss == nil, !options.placementSticky,

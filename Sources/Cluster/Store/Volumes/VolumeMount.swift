@@ -12,7 +12,7 @@ package struct VolumeMount: Sendable, Equatable {
     /// In the container.
     package let path: String
     package let isWritable: Bool
-    /// Whether the tasks that use a name run on the node with its data: there is one slot for it, or they stay together.
+    /// Whether the tasks that use a name run on the node with its data, as one slot or as replicas that stay together.
     package private(set) var hasOneSlot: Bool
     package let labels: [String: String]
     /// As far as the spec shows.

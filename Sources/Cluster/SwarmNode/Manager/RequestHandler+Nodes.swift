@@ -23,7 +23,7 @@ extension RequestHandler {
             throw Self.rpc(.failedPrecondition, "node \(id) is not down and can't be removed")
         }
         if !force {
-            if node.status.hasLeft != true, let fence = store.tasks(onNode: id).first(where: \.mayHoldLease)?.activeFence {
+            if !node.status.hasLeft, let fence = store.tasks(onNode: id).first(where: \.mayHoldLease)?.activeFence {
                 throw Self.rpc(.failedPrecondition, fence.waitText(node: node.displayName))
             }
             do throws(SwarmError) { try Retirement.checkRemoval(of: node, in: store) } catch {

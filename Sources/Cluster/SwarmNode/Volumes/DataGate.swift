@@ -69,10 +69,3 @@ package struct DataGate {
         }
     }
 }
-
-extension ControlPlane {
-    /// A control plane without nodes knows nothing.
-    package func contents(ofVolumes names: [String], for principal: Principal) async -> VolumeContents {
-        VolumeContents()
-    }
-}
