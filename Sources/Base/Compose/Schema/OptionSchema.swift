@@ -14,9 +14,11 @@ enum OptionSchema {
     static var labels: JSONValue {
         let rows: [OptionRow] = ServiceOptionTable.rows
         let prefix: String = escaped(ServiceOptionTable.prefix)
-        var mapping: JSONValue = Node.object(rows.map { ($0.label, Node.reference($0.label)) })
+        let consent: JSONValue = Node.described(Node.scalar, "The volumes and paths whose data the service gives up")
+        var mapping: JSONValue = Node.object(
+            rows.map { ($0.label, Node.reference($0.label)) } + [(DataConsent.label, consent)])
         mapping["patternProperties"] = ["^(?!\(prefix))": Node.scalar]
-        let keys: String = rows.map { escaped($0.key) }.joined(separator: "|")
+        let keys: String = (rows.map(\.key) + [DataConsent.flag]).map(escaped).joined(separator: "|")
         let item: JSONValue = [
             "type": ["string", "number", "boolean", "null"],
             "pattern": .string("^(?!\(prefix))|^\(prefix)(\(keys))(=|$)|^[^=]*\(Node.variable)"),

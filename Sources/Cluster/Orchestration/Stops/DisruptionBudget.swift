@@ -77,7 +77,7 @@ package struct DisruptionBudget {
     private static func startingSlot(beside unit: TaskUnit, in store: ObjectStore, at now: Timestamp) -> StopAnswer? {
         guard unit.main.isServing else { return nil }
         let starting: [SwarmTask] = store.tasks(ofService: unit.service.id).filter {
-            $0.isStartingFirstTime && !$0.isStandby && !unit.sharesSlot(with: $0)
+            $0.isStartingFirstTime && !$0.isStandby && !unit.sharesSlot(with: $0) && !$0.awaitsVolume(of: unit.main)
         }
         guard let latest = starting.max(by: { ($0.updatedAt, $0.id) < ($1.updatedAt, $1.id) }) else { return nil }
         let end: Timestamp = min(latest.updatedAt, now) + VolumePacing.startTimeout

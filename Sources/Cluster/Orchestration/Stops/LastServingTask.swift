@@ -28,7 +28,7 @@ struct LastServingTask {
             return wait
         }
         let others: [SwarmTask] = store.tasks(ofService: unit.service.id).filter {
-            $0.isCurrent && $0.isCanary != true && !unit.sharesSlot(with: $0)
+            $0.isCurrent && $0.isCanary != true && !unit.sharesSlot(with: $0) && !$0.awaitsVolume(of: unit.main)
         }
         // Such a task is not routed yet, or its node is about to report that it has lost a sidecar.
         let isUndecided: Bool = others.contains {

@@ -58,4 +58,9 @@ extension SwarmTask {
     var isStartingFirstTime: Bool {
         isLive && startAfter == nil && status.state < .running && !isUnplaceable && missedDeadline != true
     }
+
+    /// Whether it starts only after the other task's stop, because a volume that they share is being moved.
+    func awaitsVolume(of other: SwarmTask) -> Bool {
+        volumeWait == .arriving && volumeClaims?.contains { other.claims($0.name) } == true
+    }
 }

@@ -1,6 +1,6 @@
 import SwarmModel
 
-/// The task that has a slot's data: the one that has run the longest of those that still do, or the last one to end.
+/// The task that has a slot's data: the oldest of those that still run, or else the last one that had any.
 struct SlotHolder {
     let task: SwarmTask
     /// The slot's other tasks that are meant to run, and have a node.
@@ -13,9 +13,10 @@ struct SlotHolder {
         let slots: [SlotKey: [SwarmTask]] = Dictionary(grouping: tasks) { SlotKey($0, isGlobal: service.spec.isGlobal) }
         return slots.sorted { $0.key < $1.key }.compactMap { _, own in
             let started: [SwarmTask] = own.filter(\.hasStarted)
+            let former: [SwarmTask] = started.filter(\.hasFilledSlot)
             let holder: SwarmTask? =
                 started.first(where: \.isLive) ?? started.last { !$0.isStopped }
-                ?? started.max { $0.status.timestamp < $1.status.timestamp }
+                ?? former.last(where: \.hasFoundData) ?? former.last ?? started.last
             return holder.map { task in
                 SlotHolder(
                     task: task, others: own.filter { $0.id != task.id && $0.isLive && $0.status.state >= .assigned })
@@ -25,6 +26,11 @@ struct SlotHolder {
 }
 
 extension SwarmTask {
+    /// It is false for a task that has only run beside the slot's own.
+    fileprivate var hasFilledSlot: Bool {
+        isCanary != true && (replacement?.order != .startFirst || replacement?.outcome == .completed)
+    }
+
     /// A container that ran while its daemon was down has only an exit code.
     var hasStarted: Bool { runningSince != nil || status.startedContainer != nil }
 }

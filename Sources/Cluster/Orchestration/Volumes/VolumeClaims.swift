@@ -77,7 +77,13 @@ extension Workspace {
 
     /// Lets a task start once its data has arrived, or gives it up if its move has failed.
     private mutating func followMove(_ task: SwarmTask, _ names: [String], of service: Service) {
-        if let claims = task.volumeClaims, claims.allSatisfy({ store.volumes[$0.name]?.copy == $0.copy }) {
+        // The slot may have got a volume of its own since the task was placed.
+        let lacksVolume: Bool = names.compactMap { store.volumes[$0] }.contains {
+            task.nodeID != nil && $0.slot != nil && $0.isFor(task) && !task.claims($0.name)
+        }
+        if !lacksVolume, let claims = task.volumeClaims,
+            claims.allSatisfy({ store.volumes[$0.name]?.copy == $0.copy })
+        {
             var arrived: SwarmTask = task
             (arrived.volumeWait, arrived.updatedAt) = (nil, now)
             return draft.put(.task(arrived))
@@ -86,7 +92,8 @@ extension Workspace {
             .filter { $0.action == .move }
         let isAwaited: Bool = moves.contains { move in task.volumeClaims?.contains { $0.copy.id == move.id } ?? true }
         // One without a node goes wherever the data is by now, unless its predecessor still runs there.
-        guard !isAwaited, task.nodeID != nil || store.tasks[task.replacement?.predecessor ?? ""]?.isLive == true
+        guard !isAwaited || lacksVolume,
+            task.nodeID != nil || store.tasks[task.replacement?.predecessor ?? ""]?.isLive == true
         else { return }
         if task.isReplacing { endReplacement(by: task, as: .cancelled) }
         replaceAtOnce(task, of: service)

@@ -60,16 +60,20 @@ struct MountReplacement {
     private func harm(to verdict: MountVerdict, at place: DataLocation, of database: Database?) -> DataHarm? {
         guard hasData(verdict, at: place) else { return nil }
         let next: DataLocation? = present.location(of: verdict.path)
-        guard next?.isSame(as: place) != true, next.map(isFilled) != true,
+        // The volume's data does not show that another of its folders has any.
+        let isOtherFolder: Bool = place.volume != nil && next?.volume == place.volume
+        guard next?.isSame(as: place) != true, next.map(isOtherFolder ? wasUsed : isFilled) != true,
             !goesOn(place, at: verdict.path, of: database)
         else { return nil }
+        let successor: String? = isOtherFolder ? "another of its folders" : next?.subject
         let effect: String =
-            next.map { "\($0.subject) takes the place of \(place.subject) at \(verdict.path), and no data is copied" }
+            successor.map { "\($0) takes the place of \(place.subject) at \(verdict.path), and no data is copied" }
             ?? "the new tasks do not have \(place.subject) at \(verdict.path)"
         return DataHarm(
             service: new.spec.name, key: place.key,
             text: "service \(new.spec.name): \(effect). The data stays in \(place.subject)", isGrave: database != nil,
-            source: place.mount.source == place.volume ? place.volume : nil, replacement: next?.volume)
+            source: place.mount.source == place.volume ? place.volume : nil,
+            replacement: isOtherFolder ? nil : next?.volume)
     }
 
     /// Whether the data is still in use, at another path or by another service.
@@ -112,7 +116,10 @@ struct MountReplacement {
 
     /// Whether the swarm knows of data there, or the service returns to it.
     private func isFilled(_ place: DataLocation) -> Bool {
-        if let known = place.volume.flatMap(change.isFilled(volume:)) { return known }
+        place.volume.flatMap(change.isFilled(volume:)) ?? wasUsed(place)
+    }
+
+    private func wasUsed(_ place: DataLocation) -> Bool {
         var seen: Set<[Mount]?> = []
         let templates: [TaskSpec] = startedTasks.map(\.spec) + [old.previousSpec?.taskTemplate].compactMap(\.self)
         return templates.contains { template in

@@ -49,7 +49,9 @@ struct SecondServerCheck {
     private func conflictBetweenSlots(of service: Service) -> DatabaseUse.Conflict? {
         let earlier: [DatabaseUse] = store.tasks(ofService: service.id).filter { $0.status.mounts != nil }
             .map(DatabaseUse.init)
-        let hasRun: Bool = !earlier.isEmpty || store.services[service.id]?.spec.replicas ?? 0 > 0
+        let hasRun: Bool =
+            !earlier.isEmpty || store.services[service.id]?.spec.replicas ?? 0 > 0
+            || store.home(of: service, slot: 1) != nil
         let uses: [DatabaseUse] = [1, 2].map { slot in
             var use = DatabaseUse(SwarmTask(sampleOf: service, slot: slot))
             for known in earlier { use.learn(from: known) }

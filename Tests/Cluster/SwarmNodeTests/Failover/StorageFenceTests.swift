@@ -65,7 +65,7 @@ import Testing
     }
 }
 
-/// `db` has one replica and a plugin's volume, in a swarm of three nodes.
+/// `db` has one replica and a volume on a file server, in a swarm of three nodes.
 @Suite struct StorageFenceTests {
     private var swarm = PlacementSwarm(nodes: 3)
 
@@ -73,7 +73,7 @@ import Testing
 
     private mutating func create(_ name: String, _ replicas: UInt64, change: (inout Mount) -> Void = { _ in }) throws {
         var mount = Mount(source: name, target: "/data")
-        mount.volumeOptions = VolumeOptions(driverConfig: Driver(name: "nas"))
+        mount.volumeOptions = VolumeOptions(driverConfig: Driver(name: "local", options: ["type": "nfs"]))
         change(&mount)
         try swarm.create(name, replicas) { [mount] in $0.taskTemplate.containerSpec?.mounts = [mount] }
         review()

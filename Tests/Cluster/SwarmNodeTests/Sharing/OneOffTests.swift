@@ -82,15 +82,14 @@ struct OneOffTests {
         #expect(try task.nodeID == "n3" && task.volumeClaims?.map(\.copy) == [swarm.volume("data1").copy])
     }
 
-    @Test mutating func `a move waits for it, and a drain moves nothing for it`() throws {
+    @Test mutating func `the move of a drained node's idle volume waits for it`() throws {
         try swarm.update("a_db") { $0.scale(to: 0) }
         let home = try #require(try run("x").nodeID)
         try swarm.drain(home)
-        #expect(swarm.store.volumes.operations.isEmpty)
-        try swarm.submit(.move(volume: "data1", to: "n3"))
+        let target = try #require(swarm.store.volumes.activeOperation(on: "data1")?.node)
         #expect(try swarm.volume("data1").node == home)
         try swarm.finishOldest()
-        #expect(try swarm.volume("data1").node == "n3")
+        #expect(try swarm.volume("data1").node == target && target != home)
     }
 
     @Test mutating func `it has its service's lease, and the first data that it writes is tracked`() throws {

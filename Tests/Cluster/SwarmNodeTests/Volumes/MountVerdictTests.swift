@@ -25,8 +25,8 @@ import Testing
                 Mount(type: "bind", source: "/etc/db", target: "/c", readOnly: true))
         }
         let all = try verdicts("db")
-        #expect(all.map(\.fate) == [.followsTask, .eachNode, .shared, .lostWithTask, .eachNode, .eachNode])
-        #expect(all.map(\.backup) == [.pending, .leftOut, .leftOut, .leftOut, .leftOut, .notAsked])
+        #expect(all.map(\.fate) == [.followsTask, .eachNode, .shared, .followsTask, .eachNode, .eachNode])
+        #expect(all.map(\.backup) == [.pending, .leftOut, .leftOut, .notAsked, .leftOut, .notAsked])
         for verdict in all {
             #expect(response.contains(verdict.subject + " is not backed up") == (verdict.backup == .leftOut))
         }
@@ -46,14 +46,16 @@ import Testing
         #expect(try verdicts("db").map(\.backup) == [.pending, .leftOut])
     }
 
-    @Test mutating func `replicas are warned of split data unless they have one node`() throws {
-        let first = try swarm.create("web", 2) { spec in
+    @Test mutating func `spread replicas are warned of split data unless they have one node`() throws {
+        let first = try swarm.create("web", 2, ["volume.per-node": "true"]) { spec in
             spec.mount("uploads")
             spec.require("node.hostname==n1")
         }
         #expect(!first.contains("uploads"))
         #expect(try swarm.update("web") { $0.require("node.hostname==n2") }.contains("that volume uploads has on n1"))
-        #expect(try swarm.create("worker", 1) { $0.mount("uploads") }.contains("volume uploads is not shared"))
+        try swarm.update("web") { $0.taskTemplate.placement = nil }
+        try swarm.update("web") { $0.scale(to: 3) }
+        #expect(try verdicts("web")[0].warnings.contains { $0.contains("volume uploads is split") })
     }
 
     @Test mutating func `an update and a node's removal name the data that they leave behind`() throws {
@@ -64,9 +66,10 @@ import Testing
         }
         let risks = DataRisks(in: swarm.store, for: .daemon).warnings(
             about: try #require(swarm.store.nodes["n1"]), isRemoval: true)
-        #expect(risks.count == 2 && risks[0].contains("volume data has its data only on n1, and has no backup"))
+        // No task has written to the image's volume.
+        #expect(risks.count == 1 && risks[0].contains("volume data has its data only on n1, and has no backup"))
         #expect(try !swarm.update("db") { $0.labels = ["a": "b"] }.contains("volume"))
         let response = try swarm.update("db") { $0.mount("renamed") }
-        #expect(response.contains("volume at /rows") && response.contains("takes the place of volume data"))
+        #expect(!response.contains("volume at /rows") && response.contains("takes the place of volume data"))
     }
 }

@@ -34,10 +34,23 @@ extension PlacementSwarm {
         try swarm.update("app") { $0.taskTemplate.containerSpec?.image = "v2" }
         #expect(swarm.claims("app") == [["abc"]] && swarm.counts("app") == [1, 0, 0])
         try swarm.drain("n1")
+        #expect(try swarm.task("app").volumeClaims?.map(\.path) == ["/data"] && swarm.nodes("app") != ["n1"])
         try swarm.update("app") { $0.scale(to: 0) }
         try swarm.update("app") { $0.scale(to: 1) }
         #expect(try swarm.claims("app") == [["abc"]] && swarm.nodes("app") == [swarm.volume("abc").node])
         #expect(try swarm.volume("abc").copy.generation == 2 && swarm.volume("abc").origin != .failover)
+    }
+
+    @Test mutating func `one that is first written during a move goes along too`() throws {
+        try swarm.create("db", 1) { $0.mount("named") }
+        let first = try swarm.task("db")
+        swarm.stepResult = nil
+        try swarm.drain(try #require(first.nodeID))
+        try swarm.find(.unnamed, "late", at: "/rows", in: try #require(swarm.store.tasks[first.id]))
+        swarm.stepResult = VolumeStepResult()
+        for _ in 0..<4 { swarm.advance(60) }
+        #expect(swarm.claims("db") == [["late", "named"]] && swarm.nodes("db") != [first.nodeID])
+        #expect(try swarm.volume("late").origin != .failover)
     }
 
     @Test mutating func `an unwritten one binds nothing`() throws {

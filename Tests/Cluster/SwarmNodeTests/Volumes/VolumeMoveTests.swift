@@ -31,9 +31,8 @@ import Testing
         #expect(try swarm.counts("db") == [0, 0, 1] && swarm.volume().node == "n3")
     }
 
-    @Test mutating func `a service with several tasks takes no protection away, and is restarted on both nodes`() throws
-    {
-        try swarm.create("shipper", 3) { $0.mount("data") }
+    @Test mutating func `a spread service takes no protection away, and is restarted on both nodes`() throws {
+        try swarm.create("shipper", 3, ["volume.per-node": "true"]) { $0.mount("data") }
         let (before, history) = (swarm.wanted("shipper"), try swarm.volume().history)
         try swarm.submit(.move(volume: "data", to: "n2"))
         let kept = swarm.wanted("shipper").filter { task in before.contains { $0.id == task.id } }
@@ -93,6 +92,8 @@ import Testing
         let copy = try swarm.volume().copy
         try swarm.lose("n1")
         try swarm.update("db") { $0.scale(to: 2) }
+        #expect(swarm.wanted("db").map(\.volumeWait) == [.dataLost, .dataLost])
+        try swarm.update("db") { $0.labels = ["com.swarmd.volume.per-node": "true"] }
         #expect(try swarm.update("db") { $0.scale(to: 1) }.contains("on n1"))
         #expect(try swarm.task("db").volumeWait == .dataLost && swarm.volume().copy == copy)
         try swarm.revive("n1")

@@ -83,10 +83,13 @@ import Testing
         #expect(swarm.counts("db") == [0, 0, 1])
     }
 
-    @Test func `a service that is scaled up and down keeps the task with the data`() throws {
+    @Test func `a spread service that is scaled up and down keeps the task with the data`() throws {
         var swarm = try swarm()
         let (task, copy): (SwarmTask, VolumeCopy) = (try swarm.task("db"), try swarm.volume().copy)
-        #expect(try swarm.update("db") { $0.scale(to: 3) }.contains("no longer follows"))
+        try swarm.update("db") { spec in
+            spec.scale(to: 3)
+            spec.labels = ["com.swarmd.volume.per-node": "true"]
+        }
         #expect(swarm.counts("db") == [1, 1, 1])
         try swarm.update("db") { $0.scale(to: 1) }
         #expect(try swarm.wanted("db").map(\.id) == [task.id] && swarm.volume().copy == copy)
