@@ -81,10 +81,22 @@ extension Workspace {
         let failed: Set<ObjectID> = Set(binding.compactMap(\.moveFailure?.target))
         let full: Set<ObjectID> = Set(
             binding.flatMap { $0.moveFailure?.stops ?? [] }.filter { $0.fault == .noRoom }.map(\.target))
+        let excluded: Set<ObjectID> = unsuitable.union(nodesOfReturningReplicas(beside: group))
         return [failed.union(full), full, []].lazy.compactMap {
-            targets.best(for: group, excluding: unsuitable.union($0))
+            targets.best(for: group, excluding: excluded.union($0))
         }
         .first
+    }
+
+    /// A spread replica that is between two tasks holds no room on the node with its copy, and could lose that node.
+    private func nodesOfReturningReplicas(beside group: VolumeGroup) -> [ObjectID] {
+        group.members.filter { $0.service.spec.settingForSpreading != nil }.flatMap { member in
+            store.tasks(ofService: member.service.id).compactMap { task in
+                guard task.slot != member.slot, task.isCurrent else { return nil }
+                if task.nodeID == nil { return task.status.err == nil ? task.volumeNode : nil }
+                return task.isStopped ? task.nodeID : nil
+            }
+        }
     }
 
     /// A service has one move or scheduled backup at a time. `cause` is nil for one that interrupts no task.

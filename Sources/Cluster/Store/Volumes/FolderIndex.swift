@@ -52,7 +52,9 @@ extension ObjectStore {
             (home.slot.map { $0 == slot } ?? staysTogether) && home.isUsed(by: template)
         }
         if let own = volumes.folders[spec.name] { return own.homes.first(where: fits).map(followingRejoin) }
-        guard spec.settingForSeveralTasks == nil else { return nil }
+        guard spec.settingForSeveralTasks == nil || Database(serverOf: template.containerSpec) != nil else {
+            return nil
+        }
         let stack: String? = spec.labels?[StackLabel.namespace]
         return mounts.lazy.compactMap(\.source).flatMap(volumes.folders.records(with:))
             .filter { $0.stack == stack && stack != nil || services.named($0.service) == nil }
