@@ -172,6 +172,11 @@ struct PlacementSwarm {
             if state == .rejected, fullNodes.contains(store.tasks[id]?.nodeID ?? "") {
                 status.setError("full", .nodeDiskFull)
             }
+            // A node reports the unnamed volumes that it has mounted.
+            let mounted = (store.tasks[id]?.volumeClaims ?? []).filter { $0.namedVolume == nil }.compactMap { claim in
+                claim.path.map { MountFinding(path: $0, place: .unnamed, source: claim.name) }
+            }
+            if state == .running, !mounted.isEmpty { status.mounts = mounted }
             return (id, status)
         }
         commit(StatusUpdate.statusActions(store, updates: updates, at: time))
