@@ -238,7 +238,9 @@ struct ServicePlacer {
         _ store: ObjectStore
     ) -> Decision {
         func waits(_ cause: String, _ reason: StatusReason = .folderNode) -> Decision {
-            .waits("no suitable node (\(home.subject) has its data on \(home.hostname), \(cause))", reason)
+            let remedy: String = reason == .folderNode ? "; `swarmctl service reassign` frees the task" : ""
+            return .waits(
+                "no suitable node (\(home.subject) has its data on \(home.hostname), \(cause)\(remedy))", reason)
         }
         guard let position = ledger.positions[home.node] else { return waits("which was removed") }
         let node: Node = ledger.nodes[position]

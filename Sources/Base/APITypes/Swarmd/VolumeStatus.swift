@@ -92,15 +92,20 @@ package struct VolumeStatus: Sendable, Equatable, Codable {
         /// Nil if it stays until a user discards it.
         package var expiresAt: Timestamp?
         package var path: String
+        /// The service that has had it as an unnamed volume, and where.
+        package var service: String?
+        package var mountPath: String?
 
         package init(_ copy: VolumeInventory.OldCopy, node: String) {
+            service = copy.service
+            mountPath = copy.mountPath
             (id, self.node, generation, size) = (copy.id, node, copy.generation, copy.bytes)
             (setAsideAt, expiresAt, path) = (copy.setAsideAt, copy.expiresAt, copy.path)
         }
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", node = "Node", generation = "Generation", size = "Size", setAsideAt = "SetAsideAt"
-            case expiresAt = "ExpiresAt", path = "Path"
+            case expiresAt = "ExpiresAt", path = "Path", service = "Service", mountPath = "MountPath"
         }
     }
 

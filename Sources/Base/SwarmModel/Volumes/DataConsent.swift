@@ -18,13 +18,15 @@ extension ServiceSpec {
         labels?[DataConsent.label]?.split(separator: ",").map { String($0.drop(while: \.isWhitespace)) } ?? []
     }
 
-    /// A quick test that needs no store. It is false for most changes, and for each one of a service without storage.
+    /// A quick test that needs no store. It is false for most changes.
     package func mayHarmData(after old: ServiceSpec?) -> Bool {
         guard !isOneOff else { return false }
         let mounts: [Mount] = taskTemplate.containerSpec?.mounts ?? []
         let writes: Bool = mounts.contains { WritableStorage($0) != nil }
         guard let old else { return writes || Database(serverOf: taskTemplate.containerSpec) != nil }
-        guard mounts == old.taskTemplate.containerSpec?.mounts ?? [] else { return true }
+        guard mounts == old.taskTemplate.containerSpec?.mounts ?? [],
+            taskTemplate.containerSpec?.dataDirectory == old.taskTemplate.containerSpec?.dataDirectory
+        else { return true }
         return writes
             && (replicas > old.replicas || startsFirst != old.startsFirst
                 || settingForSpreading != old.settingForSpreading

@@ -142,6 +142,17 @@ package enum Database: String, Sendable, Codable, CaseIterable {
         return ContainerPath.normalized(chosen)
     }
 
+    /// The directory that a container's spec shows, by its settings or by the version of its image.
+    package func directory(in container: ContainerSpec) -> String? {
+        let chosen: String? = chosenDirectory(arguments: container.commandLine, environment: container.env ?? [])
+        guard chosen == nil, self == .postgres, let image = container.image?.split(separator: "@").first,
+            let name = image.split(separator: "/").last?.split(separator: ":"), name.count == 2,
+            ["postgres", "postgis", "pgvector"].contains(name[0]),
+            let major = Int(name[1].trimmingPrefix("pg").prefix(while: \.isNumber)), major > 0
+        else { return chosen }
+        return major < 18 ? usualDirectories[0] : "/var/lib/postgresql/\(major)/docker"
+    }
+
     private var directoryOptions: [String] {
         switch self {
         case .postgres: ["-D"]
@@ -191,6 +202,16 @@ package enum Database: String, Sendable, Codable, CaseIterable {
 extension ContainerSpec {
     /// The entrypoint and the arguments that the spec sets. The image supplies the rest.
     package var commandLine: [String] { (command ?? []) + (args ?? []) }
+
+    /// Where its database server keeps its files, if it runs one and the spec shows that.
+    package var dataDirectory: String? { Database(serverOf: self)?.directory(in: self) }
+
+    /// Whether a variable or an argument has the path in it.
+    package func mentions(_ path: String) -> Bool {
+        (commandLine + (env ?? [])).contains { word in
+            word.ranges(of: path).contains { word[$0.upperBound...].first.map("/ ;&,?\"'".contains) != false }
+        }
+    }
 
     /// Whether the mount at a normalized path is the innermost one around the directory.
     package func keeps(_ directory: String, at path: String) -> Bool {

@@ -13,6 +13,8 @@ package struct SlotMount: Sendable, Hashable, Codable {
     package var path: String
     /// The name in the spec. It is nil for an unnamed volume.
     package var namedVolume: String?
+    /// The source of the mount around an unnamed volume. Only a task of release 0.5 can have had both.
+    package var enclosingSource: String?
     /// The slot has ended, or has another volume. The node makes an old copy of this one, and the record then ends.
     package var isReleased: Bool = false
 
@@ -24,6 +26,25 @@ package struct SlotMount: Sendable, Hashable, Codable {
         self.namedVolume = namedVolume
     }
 
+    /// Whether a container gets this unnamed volume. A mount at its path replaces it, as does a new one around it.
+    package func isMounted(in container: ContainerSpec?) -> Bool {
+        let mounts: [Mount] = container?.mounts ?? []
+        return mounts.allSatisfy { $0.mountPoint != path || $0.isUnnamedVolume }
+            && [nil, enclosingSource].contains(container?.source(around: path))
+    }
+
     /// A slot's own copy of a named volume has this name, followed by the slot's number.
     package static func prefix(ofCopiesOf volume: String) -> String { volume + "." }
+}
+
+extension ContainerSpec {
+    /// The source of the mount of which a normalized path is a subdirectory; nil unless that one keeps what is written.
+    package func source(around path: String) -> String? {
+        let inner: Mount? = (mounts ?? []).filter { $0.contains(path) }.max { $0.mountPoint < $1.mountPoint }
+        return inner.flatMap(WritableStorage.init).map(\.source)
+    }
+}
+
+extension Mount {
+    package var isUnnamedVolume: Bool { ["", "volume"].contains(type ?? "") && source?.isEmpty != false }
 }

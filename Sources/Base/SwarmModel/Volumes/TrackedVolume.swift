@@ -108,6 +108,8 @@ package struct TrackedVolume: ResourcePayload, Equatable {
     package var member: SlotMount?
     /// The database whose files a node has seen in it.
     package var database: Database?
+    /// The path at which that database's server has mounted it.
+    package var serverPath: String?
 
     package init(name: String, stack: String?, copy: VolumeCopy, origin: VolumeOrigin?) {
         (self.name, self.stack, self.copy, self.origin) = (name, stack, copy, origin)

@@ -36,7 +36,8 @@ struct VolumeStatusText {
         let cells: [String: String?] = [
             "Name": volume.name, "Stack": volume.stack, "Node": volume.node, "State": volume.state.rawValue,
             "Generation": volume.generation.map { String($0) }, "Size": volume.size.map(Size.human),
-            "Users": volume.users.map(\.name).joined(separator: ","),
+            "Users": volume.users.isEmpty
+                ? Self.formerUse(of: volume).map { "(was \($0))" } : volume.users.map(\.name).joined(separator: ","),
             "OldCopies": volume.oldCopies.map(\.id).joined(separator: ","),
             "LastBackup": backups.compactMap(\.self).joined(separator: " "), "Snapshot": volume.lastBackup?.snapshot,
             "OnLoss": volume.onLoss?.rawValue, "Operation": volume.operation?.progressLine(showsBytes: true).text,
@@ -88,6 +89,11 @@ struct VolumeStatusText {
                 .map(\.printable)
         }
         return [String(Table([["OLD COPY", "NODE", "SIZE", "SET ASIDE", "EXPIRES", "PATH"]] + rows).text.dropLast())]
+    }
+
+    /// Only this tells the old copies of unnamed volumes apart.
+    private static func formerUse(of volume: VolumeStatus) -> String? {
+        volume.oldCopies.lazy.compactMap { copy in copy.service.map { "\($0) at \(copy.mountPath ?? "")" } }.first
     }
 
     private static func choices(for volume: VolumeStatus) -> [String] {

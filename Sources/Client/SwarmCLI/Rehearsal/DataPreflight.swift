@@ -43,6 +43,15 @@ enum DataPreflight {
         query.append(DataConsent.parameter, (invocation.isOn(flag.name) ? DataConsent.accept : .refuse).rawValue)
         return query
     }
+
+    /// Most changes cannot harm data, and need no such check.
+    static func query(
+        _ invocation: Invocation, for new: ServiceSpec?, after old: ServiceSpec?, adding others: Query = [:]
+    )
+        -> Query
+    {
+        new?.mayHarmData(after: old) == true ? query(invocation, adding: others) : others
+    }
 }
 
 extension RehearsalReport {

@@ -31,6 +31,7 @@ extension Workspace {
                 record.node == holder.task.nodeID
             else { continue }
             record.database = database
+            if finding.server != nil { record.serverPath = finding.path }
             draft.put(record)
         }
     }

@@ -93,6 +93,7 @@ extension Workspace {
         if stored == nil { record.replaceCopy(with: copy, origin: .existing, on: node, hasData: true) }
         record.stack = service.spec.labels?[StackLabel.namespace]
         record.slot = SlotMount(of: service, slot: task.slot ?? SlotMount.onEachNode, path: finding.path)
+        record.slot?.enclosingSource = task.spec.containerSpec?.source(around: finding.path)
         record.database = finding.database
         record.append(service.spec.name, to: \.services)
         draft.put(record)

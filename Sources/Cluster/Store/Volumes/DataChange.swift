@@ -46,7 +46,8 @@ package struct DataChange {
     private func abandonedDatabases(of new: Service) -> [DataHarm] {
         guard !new.spec.isJob, let server = Database(serverOf: new.spec.taskTemplate.containerSpec) else { return [] }
         let own: [DataLocation] = DataLocations(of: new).all.filter { WritableStorage($0.mount) != nil }
-        guard !own.contains(where: { $0.volume.flatMap(isFilled(volume:)) == true }) else { return [] }
+        let filled: [DataLocation] = own.filter { $0.volume.flatMap(isFilled(volume:)) == true }
+        guard filled.isEmpty else { return filled.compactMap { misplacement(of: $0, among: own, in: new, server) } }
         let store: ObjectStore = before.store
         let writers = VolumeWriters(store)
         return store.volumes.all.compactMap { record in
@@ -68,6 +69,23 @@ package struct DataChange {
                 text: "service \(new.spec.name) would start without the database in \(subject) on \(record.hostname)",
                 isGrave: true, source: record.name, replacement: own.first?.volume)
         }
+    }
+
+    /// A server would not find its files under a mistyped path.
+    private func misplacement(of place: DataLocation, among all: [DataLocation], in new: Service, _ server: Database)
+        -> DataHarm?
+    {
+        guard let record = place.volume.flatMap({ before.store.volumes[$0] }), record.database == server,
+            let path = record.serverPath, let container = new.spec.taskTemplate.containerSpec,
+            !container.mentions(place.mount.mountPoint)
+        else { return nil }
+        let directories: [String] = [path] + (container.dataDirectory.map { [$0] } ?? server.usualDirectories)
+        guard !all.contains(where: { directories.contains($0.mount.mountPoint) }) else { return nil }
+        return DataHarm(
+            service: new.spec.name, key: record.name,
+            text: "service \(new.spec.name) would start without the database in volume \(record.name), which it mounts "
+                + "at \(place.mount.mountPoint) and not at \(path)",
+            isGrave: true, source: record.name)
     }
 }
 

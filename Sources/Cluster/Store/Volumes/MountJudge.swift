@@ -97,6 +97,9 @@ package struct MountJudge {
         verdict = following(verdict, record)
         // A verdict must not change with the name that a node has chosen.
         verdict.source = ""
+        if unnamed.isSplit(at: path) {
+            warn(&verdict, "is split: each replica sees only its own files. To share them, mount a named volume there")
+        }
         return verdict
     }
 

@@ -31,11 +31,36 @@ struct MountReplacement {
             ? nil : Database(serverOf: old.spec.taskTemplate.containerSpec)
         return verdicts.filter { $0.holdsData && !ContainerPath.isTemporary($0.path) }.compactMap { verdict in
             let database: Database? = verdict.database ?? server
+            if let moved = harm(toDirectoryIn: verdict) { return moved }
             guard verdict.kind != .image, let place = former.location(of: verdict.path) else {
                 return harm(toUnnamed: verdict, of: database)
             }
             return harm(to: verdict, at: place, of: database)
         }
+    }
+
+    /// A setting or another version of the image may send a server to a directory without its files.
+    private func harm(toDirectoryIn verdict: MountVerdict) -> DataHarm? {
+        guard let database = verdict.database, verdict.hasData == true, !old.spec.isJob, old.spec.name == new.spec.name,
+            let from = old.spec.taskTemplate.containerSpec, let to = new.spec.taskTemplate.containerSpec,
+            from.dataDirectory != to.dataDirectory, Database(serverOf: to) == database
+        else { return nil }
+        // A spec that shows no directory has the image's, which is known only if the mount is right there.
+        let usual: String? = database.usualDirectories.first { $0 == verdict.path }
+        guard let left = from.dataDirectory ?? usual, let next = to.dataDirectory ?? usual,
+            from.keeps(left, at: verdict.path), left != next
+        else { return nil }
+        let place: DataLocation? = former.location(of: left)
+        let earlier: [TaskSpec] = startedTasks.map(\.spec) + [old.previousSpec?.taskTemplate].compactMap(\.self)
+        let isReturn: Bool = earlier.contains { $0.containerSpec?.dataDirectory == to.dataDirectory }
+        let target: DataLocation? = present.location(of: next)
+        guard !isReturn, place.flatMap({ target?.isSame(as: $0) }) != true,
+            target?.volume == place?.volume || target.map(isFilled) != true
+        else { return nil }
+        return DataHarm(
+            service: new.spec.name, key: place?.key ?? verdict.path,
+            text: "service \(new.spec.name) would start an empty database in \(next), while its data is in \(left)",
+            isGrave: !database.isCache)
     }
 
     private func harm(toUnnamed verdict: MountVerdict, of database: Database?) -> DataHarm? {
@@ -89,10 +114,18 @@ struct MountReplacement {
         let from: ContainerSpec? = old.spec.taskTemplate.containerSpec
         let to: ContainerSpec? = new.spec.taskTemplate.containerSpec
         // The program can be told of the new path.
-        if from?.env != to?.env || from?.command != to?.command || from?.args != to?.args { return true }
-        return database == nil
-            && (from?.image != to?.image || from?.configs != to?.configs
-                || former.location(of: moved.mount.mountPoint)?.isSame(as: place) == true)
+        if to?.mentions(moved.mount.mountPoint) == true, moved.mount.mountPoint != path,
+            from?.mentions(moved.mount.mountPoint) != true
+        {
+            return true
+        }
+        guard let database else {
+            return from?.image != to?.image || from?.configs != to?.configs
+                || former.location(of: moved.mount.mountPoint)?.isSame(as: place) == true
+        }
+        // Another maker's image has its own directory.
+        return Database.repository(of: from?.image) != Database.repository(of: to?.image)
+            && database.usualDirectories.contains(where: moved.mount.contains)
     }
 
     private func hasData(_ verdict: MountVerdict, at place: DataLocation) -> Bool {

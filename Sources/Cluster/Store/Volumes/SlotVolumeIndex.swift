@@ -55,11 +55,9 @@ extension ObjectStore {
         -> [TrackedVolume]
     {
         guard volumes.slots.has(service.id), let place = slot.map(String.init) ?? node else { return [] }
-        let mounts: [Mount] = (template ?? service.spec.taskTemplate).containerSpec?.mounts ?? []
+        let container: ContainerSpec? = (template ?? service.spec.taskTemplate).containerSpec
         return volumes.slots.names(of: service.id, at: place).compactMap { volumes[$0] }.filter { record in
-            guard let name = record.slot?.namedVolume else {
-                return mounts.allSatisfy { $0.mountPoint != record.slot?.path || $0.isUnnamedVolume }
-            }
+            guard let name = record.slot?.namedVolume else { return record.slot?.isMounted(in: container) == true }
             return volumeMounts(of: service, in: template).contains { $0.sidecar == nil && $0.matches(name) }
         }
     }
@@ -76,8 +74,4 @@ extension ObjectStore {
 extension TrackedVolume {
     /// A cache's canary could not start beside the stable task on the same files, so it gets a new unnamed volume.
     package func isFor(_ task: SwarmTask) -> Bool { task.isCanary != true || slot == nil || database?.isCache != true }
-}
-
-extension Mount {
-    package var isUnnamedVolume: Bool { ["", "volume"].contains(type ?? "") && source?.isEmpty != false }
 }

@@ -28,6 +28,14 @@ struct UnnamedMounts {
         return service.spec.isSidecar ? "a sidecar's becomes an old copy if it has data" : nil
     }
 
+    /// Whether replicas that have not asked to be separate have files at the path that are no logs and no cache.
+    func isSplit(at path: String) -> Bool {
+        let spec: ServiceSpec = service.spec
+        return spec.replicas > 1 && spec.settingForSpreading == nil && !path.split(separator: "/").contains("cache")
+            && !ContainerPath.isPath(path, in: "/var/log") && !Database.isClusterMember(spec.taskTemplate.containerSpec)
+            && records(at: path, slot: nil).contains { $0.database == nil }
+    }
+
     /// Without a slot, it returns those of all slots.
     func records(at path: String, slot: Int?) -> [TrackedVolume] {
         all.filter { $0.slot?.path == path && (slot == nil || $0.slot?.slot == slot) }
@@ -35,7 +43,7 @@ struct UnnamedMounts {
 
     private var all: [TrackedVolume] {
         store.volumes.slots.names(of: service.id).compactMap { store.volumes[$0] }.filter {
-            $0.slot?.namedVolume == nil
+            $0.slot?.namedVolume == nil && $0.slot?.isMounted(in: service.spec.taskTemplate.containerSpec) == true
         }
     }
 }

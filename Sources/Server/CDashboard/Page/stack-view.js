@@ -45,7 +45,7 @@ function confirmRemoval({ Name, Networks, Secrets, Configs, Revisions }, service
         ["History", Revisions.length > 0 && `${count(Revisions.length, "revision")}, with stored files and variables`],
       ]),
       notice("info", "Volumes and their backups stay.",
-        Secrets.length > 0 && " If their data needs a password from these secrets, keep a copy of it."),
+        Secrets.length > 0 && " So do the secrets of services with volumes, unless the stack's files define them."),
     ],
     command: swarmctl("stack", "rm", "--wait", Name),
     run: async () => onStart(await remove(stackPath(Name))),

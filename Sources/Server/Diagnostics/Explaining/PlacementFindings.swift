@@ -45,7 +45,7 @@ struct PlacementFindings {
         }
         if let fewest = open.map(\.serviceTasks).min(), let most = used.map(\.serviceTasks).max(), most - fewest > 1,
             service.spec.taskTemplate.placement?.preferences?.isEmpty != false, RebalanceObstacle(of: service) == nil,
-            !service.spec.options.rebalance
+            !service.spec.options.rebalance, service.volumeSharing != .together
         {
             finding.details.append("The spread is uneven. Running tasks do not move when a node joins or returns.")
             finding.remedies = [

@@ -56,6 +56,37 @@ import Testing
         #expect(try refusal("db", .refuse) { $0.taskTemplate.containerSpec?.image = "postgres:17.1" } == nil)
     }
 
+    @Test(arguments: [
+        ("postgres:17", "/var/lib/postgres", "TZ=UTC", true), ("postgres:18", files, "", true),
+        ("postgres:17", files, "PGDATA=\(files)/pgdata", true), ("postgres:17", files, "PGDATA=\(files)", false),
+        ("postgres:17", "/pg", "PGDATA=/pg", false), ("postgres:17", "/pg", "PGDATA=/pg/data", true),
+        ("postgres:17.2-alpine", files, "TZ=UTC", false), ("postgres", files, "", false),
+        ("bitnami/postgresql:17", "/bitnami/postgresql/data", "", false),
+    ])
+    mutating func `a server must find its files`(image: String, path: String, variable: String, isRefused: Bool) throws
+    {
+        try swarm.create("db", 1) { Self.postgres(on: "data")(&$0) }
+        try swarm.find(.volume, "data", at: Self.files, in: swarm.task("db"), server: .postgres)
+        let text: String? = try refusal("db") { spec in
+            Self.postgres(on: "data", at: path)(&spec)
+            spec.taskTemplate.containerSpec?.image = image
+            spec.taskTemplate.containerSpec?.env = [variable]
+        }
+        #expect((text != nil) == isRefused)
+    }
+
+    @Test mutating func `a recreated server must mount its volume where it had it`() throws {
+        try swarm.create("db", 1) { Self.postgres(on: "data")(&$0) }
+        try swarm.find(.volume, "data", at: Self.files, in: swarm.task("db"), server: .postgres)
+        var spec: ServiceSpec = try swarm.service("db").spec
+        try swarm.submit(.removeService(id: try swarm.service("db").id))
+        for (path, isRefused) in [(Self.files, false), ("/var/lib/postgres", true)] {
+            Self.postgres(on: "data", at: path)(&spec)
+            let gate = DataGate(.createService(spec, registryAuth: nil), consent: nil, as: .daemon, in: swarm.store)
+            #expect((gate.refusal(given: VolumeContents()) != nil) == isRefused)
+        }
+    }
+
     @Test mutating func `a volume with data may take the place of another, and any may take an empty one's`() throws {
         try swarm.create("db", 1) { Self.postgres(on: "data")(&$0) }
         var filled = VolumeContents()

@@ -53,6 +53,28 @@ extension PlacementSwarm {
         #expect(try swarm.volume("late").origin != .failover)
     }
 
+    @Test mutating func `a new mount around it replaces it, and one that it has had does not`() throws {
+        func mount(_ name: String) -> (inout ServiceSpec) -> Void {
+            { $0.taskTemplate.containerSpec?.mounts = [Mount(source: name, target: "/srv")] }
+        }
+        try swarm.update("app", mount("first"))
+        try swarm.find(.unnamed, "abc", at: "/srv/data", in: swarm.task("app"))
+        try swarm.update("app") { $0.taskTemplate.containerSpec?.image = "v2" }
+        #expect(swarm.claims("app") == [["abc", "first"]])
+        try swarm.update("app", mount("second"))
+        #expect(swarm.claims("app") == [["second"]])
+    }
+
+    @Test mutating func `replicas that each have their own are named as split`() throws {
+        func warnings() throws -> String {
+            MountJudge(try swarm.service("app"), in: swarm.store).verdicts().map(\.warnings.description).joined()
+        }
+        try swarm.find(.unnamed, "abc", in: swarm.task("app"))
+        #expect(try !warnings().contains("is split"))
+        try swarm.update("app") { $0.scale(to: 2) }
+        #expect(try warnings().contains("is split"))
+    }
+
     @Test mutating func `an unwritten one binds nothing`() throws {
         try swarm.find(.unnamed, "abc", in: swarm.task("app"), isWritten: false, server: .redis)
         try swarm.drain("n1")

@@ -42,7 +42,7 @@ eventually 30 "a read-only path fails the task" has_failed "failed to restore th
 ctl service rm keeper >/dev/null
 eventually 30 "the copy becomes a secret" audited remove
 create keeper --persist-file /tmp/state/file --env NODE=none busybox:latest sh -c "$script"
-eventually 30 "the file in the next service of that name" logged "found node1 node3 640 1000"
+eventually 30 "the file in the next service of that name" logged "found node1 node3 node1 640 1000"
 ctl service rm keeper >/dev/null
 is_secret_removed() { ctl secret rm "$(ctl secret ls -q --filter name=keeper.persisted)"; }
 eventually 30 "the secret to be removed" is_secret_removed

@@ -28,7 +28,8 @@ extension ServiceVerbs {
         } else {
             ImagePinning.complete(&spec.taskTemplate)
         }
-        let created = try await client.createService(spec, query: DataPreflight.query(invocation), registryAuth: auth)
+        let consent: Query = DataPreflight.query(invocation, for: spec, after: nil)
+        let created = try await client.createService(spec, query: consent, registryAuth: auth)
         if let doubt { invocation.console.complain(doubt) }
         for warning in created.warnings { invocation.console.complain(warning) }
         invocation.console.print(created.id)
@@ -88,7 +89,7 @@ extension ServiceVerbs {
                 return try await Rehearsal.dryRun([.service(spec: spec)], invocation)
             }
             try await DataPreflight.run([(service.spec, spec)], invocation)
-            query = DataPreflight.query(invocation, adding: query)
+            query = DataPreflight.query(invocation, for: spec, after: service.spec, adding: query)
             let warnings = try await ServiceUpdater.update(
                 service, to: spec, query: query, registryAuth: auth, using: client)
             for warning in [doubt].compactMap({ $0 }) + warnings { invocation.console.complain(warning) }

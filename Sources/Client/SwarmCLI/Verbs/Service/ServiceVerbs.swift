@@ -98,8 +98,10 @@ enum ServiceVerbs {
         _ service: Service, _ invocation: Invocation, query: Query = ["rollback": "previous"]
     ) async throws {
         try await DataPreflight.run(rollingBack: service, invocation)
+        let checked: Query = DataPreflight.query(
+            invocation, for: service.previousSpec, after: service.spec, adding: query)
         let warnings = try await ServiceUpdater.update(
-            service, to: service.spec, query: DataPreflight.query(invocation, adding: query), using: invocation.client)
+            service, to: service.spec, query: checked, using: invocation.client)
         if let warning = ServiceRestart.rollbackWarning(for: service) { invocation.console.complain(warning) }
         for warning in warnings { invocation.console.complain(warning) }
     }
@@ -175,8 +177,9 @@ enum ServiceVerbs {
         _ name: String, read: Service?, to replicas: UInt64, _ invocation: Invocation
     ) async throws(SwarmError) -> (id: String, count: UInt64) {
         let service: Service = if let read { read } else { try await invocation.client.service(name) }
+        let spec: ServiceSpec = try scaling(service.spec, to: replicas)
         let warnings: [String] = try await ServiceUpdater.update(
-            service, to: try scaling(service.spec, to: replicas), query: DataPreflight.query(invocation),
+            service, to: spec, query: DataPreflight.query(invocation, for: spec, after: service.spec),
             using: invocation.client)
         for warning in warnings { invocation.console.complain(warning) }
         // Autoscaling replaces a count outside its bounds, and warns.

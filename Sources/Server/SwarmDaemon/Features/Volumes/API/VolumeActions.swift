@@ -59,7 +59,9 @@ struct VolumeActions: Sendable {
         var (time, warnings): (Timestamp?, [String]) = (nil, [])
         let saved: VolumeScope.SavedData
         if let id = body.copy {
-            saved = try scope.oldCopy(id, of: name, given: await ask(scope.liveNodes))
+            let names: [String]? = scope.store.volumes[name]?.slot == nil ? [name] : nil
+            let answers: NodeInventories = await NodeInventories.ask(scope.liveNodes, for: names, api.node.nodeCalls)
+            saved = try scope.oldCopy(id, for: name, given: answers)
         } else {
             let found: SnapshotFinder.Found = try await SnapshotFinder(api).find(name, body, scope)
             let source = VolumeOperation.Restore(

@@ -12,6 +12,8 @@ extension VolumeScope {
         var isDump: Bool = false
         /// The node of an old copy.
         var node: ObjectID?
+        /// It is set if the data may go to another volume than the one that it was.
+        var destination: String?
     }
 
     /// Records a volume that has no record, if only one node has data under its name.
@@ -50,6 +52,17 @@ extension VolumeScope {
         return .adopt(volume: name, node: node, stack: stack(of: name, reported: found.item.stack) ?? record?.stack)
     }
 
+    /// An unnamed volume also takes the old copy of one that its service has had at the same path.
+    func oldCopy(_ id: String, for name: String, given answers: NodeInventories) throws(SwarmError) -> SavedData {
+        let slot: SlotMount? = store.volumes[name]?.slot
+        let former: VolumeInventory.OldCopy? = answers.oldCopies.values.joined().map(\.item).first { copy in
+            copy.id == id && slot != nil && copy.service == slot?.serviceName && copy.mountPath == slot?.path
+        }
+        var saved: SavedData = try oldCopy(id, of: former?.name ?? name, given: answers)
+        saved.destination = name
+        return saved
+    }
+
     func oldCopy(_ id: String, of name: String, given answers: NodeInventories) throws(SwarmError) -> SavedData {
         let copies = (answers.oldCopies[name] ?? []).filter { covers(name, reported: $0.item.stack) }
         guard let found = copies.first(where: { $0.item.id == id }) else {
@@ -67,7 +80,7 @@ extension VolumeScope {
     func restore(
         _ saved: SavedData, as newName: String?, on asked: ObjectID?, given answers: NodeInventories
     ) throws(SwarmError) -> VolumeCommand {
-        let name: String = newName ?? saved.source.volume
+        let name: String = newName ?? saved.destination ?? saved.source.volume
         guard principal.covers(stack: saved.stack) else { throw Self.notFound(saved.source.volume) }
         guard !saved.isDump || name != saved.source.volume else {
             throw SwarmError(
