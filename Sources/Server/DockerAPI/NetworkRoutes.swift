@@ -73,7 +73,9 @@ extension EngineRoutes {
         if network.spec.ingress == true { return !store.services.sorted.contains(where: \.usesIngress) }
         return !store.services(onNetwork: network.id).contains { $0.networkTargets.contains(network.id) }
             && store.tasks(onNetwork: network.id).allSatisfy {
+                // The leader may not have planned the removal of the task's service yet.
                 $0.status.state.isTerminal || $0.desiredState > .running
+                    || $0.serviceID.map(store.services.contains) == false
             }
     }
 

@@ -40,7 +40,9 @@ extension Workspace {
             return true
         }
         guard let reason = MoveReason(of: group, in: store) else {
-            if group.tasks.allSatisfy({ $0.nodeID != nil }) { edit(group) { $0.moveFailure = nil } }
+            // A task may still wait on the target of the move that has just failed.
+            let isPlaced: Bool = group.tasks.allSatisfy { $0.nodeID != nil && $0.volumeWait == nil }
+            if isPlaced { edit(group) { $0.moveFailure = nil } }
             return false
         }
         guard let target = target(for: group, excluding: unsuitable) else {

@@ -10,6 +10,8 @@ package struct MoveTargets {
         let task: SwarmTask
         let filters: FilterChain
         let tally: ServiceTally
+        /// Another service of the group, which it must not run beside.
+        var rival: String?
     }
 
     private let store: ObjectStore
@@ -71,6 +73,9 @@ package struct MoveTargets {
     private func obstacle(for candidates: [Candidate], at position: Int) -> String? {
         var total = ResourceFilter()
         for candidate in candidates {
+            if let rival = candidate.rival {
+                return "service \(candidate.service.spec.name) shares no node with \(rival), which uses the data too"
+            }
             let reserved: Resources = candidate.task.bookedResources ?? Resources()
             total.nanoCPUs = total.nanoCPUs.saturatingSubtract(-(reserved.nanoCPUs ?? 0))
             total.memory = total.memory.saturatingSubtract(-(reserved.memoryBytes ?? 0))
@@ -94,6 +99,7 @@ package struct MoveTargets {
 
     private func candidates(of group: VolumeGroup) -> [Candidate] {
         let names: Set<String> = Set(group.members.map { $0.service.spec.name.lowercased() })
+        let active: Set<String> = Set(group.activeMembers.map { $0.service.spec.name.lowercased() })
         return group.activeMembers.map { member in
             let service: Service = member.service
             var task = SwarmTask(id: "", spec: service.spec.taskTemplate, slot: member.tasks.first?.slot)
@@ -105,9 +111,11 @@ package struct MoveTargets {
             let affinities: [Requirement] = locations.requirements(of: service.spec.name).filter { requirement in
                 if case .with(let partner) = requirement { !names.contains(partner) } else { true }
             }
-            return Candidate(
+            var candidate = Candidate(
                 service: service, task: task, filters: FilterChain(Requirement.all(of: task) + affinities, locations),
                 tally: ServiceTally(of: service.id, in: store, ledger, at: now))
+            for case .avoid(let other, _) in affinities where active.contains(other) { candidate.rival = other }
+            return candidate
         }
     }
 }

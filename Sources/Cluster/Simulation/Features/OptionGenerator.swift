@@ -34,6 +34,7 @@ package struct OptionGenerator: Sendable {
         "primary.hand-over": .init("switch", needs: ["primary.http"]),
         "disruption.max": .init("1", "1", "2"),
         "volume.single-writer": .init("true"),
+        "volume.per-node": .init("true"),
         "volume.wait-for": .init("mix_OTHER"),
         "fence.after": .init("5s", "8s"),
         "volume.max-age": .init("1h", needs: ["volume.on-loss=restore", "fence.after"] + backups),
@@ -128,7 +129,7 @@ package struct OptionGenerator: Sendable {
     static func feature(of key: String) -> String {
         let related: [String: String] = [
             "identity.audience": "container", "identity.short-name": "container", "peer.share": "failover",
-            "volume.wait-for": "volume.single-writer",
+            "volume.wait-for": "volume.single-writer", "volume.per-node": "volume.on-loss",
         ]
         if let feature = related[key] { return feature }
         return ["placement.", "volume."].contains(where: key.hasPrefix) ? key : String(key.prefix { $0 != "." })

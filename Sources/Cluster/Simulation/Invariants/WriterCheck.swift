@@ -41,12 +41,13 @@ struct WriterCheck {
         }
     }
 
-    /// Two services that name one volume ask for sharing, unless one of them forbids it.
+    /// Two services that name one volume ask for sharing, as does a job whose runs may overlap, unless one forbids it.
     private static func mayShare(
         _ old: SimulatedNode.Container, _ new: SimulatedNode.Container, on node: SimulatedNode
     ) -> Bool {
         let owners: [String?] = [old, new].map { $0.assigned?.options.runOf ?? $0.assigned?.serviceName }
-        guard owners[0] != owners[1] else { return false }
+        guard owners[0] != owners[1] || [old, new].contains(where: { $0.assigned?.options.cronOverlap == .allow })
+        else { return false }
         let known: TaskList? = node.machine?.agent.assignment?.tasks
         return ![old, new].contains { container in
             container.assigned?.options.volumeSingleWriter == true

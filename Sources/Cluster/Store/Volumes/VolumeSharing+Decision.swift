@@ -21,7 +21,7 @@ extension VolumeSharing {
         guard spec.settingForSeveralTasks != nil else { return nil }
         if let old, isSpread(old) { return nil }
         guard old?.volumeSharing != nil || store.hasUpgradedNodes else { return nil }
-        let isSpread: Bool = spec.settingForSpreading != nil
+        let isSpread: Bool = spec.settingForSpreading != nil || avoidsAnotherUser(spec, of: mounts, in: store)
         // A database that has had one server does not become a cluster by scaling.
         let isNew: Bool = old?.volumeSharing != .together && own.allSatisfy { store.volumes[$0]?.hasData != true }
         if isMember || isServer && (isSpread || isNew), !own.isEmpty, !isMounted, !spec.isJob { return .never }
@@ -34,6 +34,18 @@ extension VolumeSharing {
         var nodes: Set<ObjectID> = Set((service.placementState?.volumeNodes ?? [:]).values)
         store.forEachTask(ofService: service.id) { nodes.formUnion([$0.nodeID, $0.volumeNode].compactMap(\.self)) }
         return nodes.count == 1
+    }
+
+    /// Whether `placement.avoid` keeps the service from one of the first other users of its volumes.
+    private static func avoidsAnotherUser(_ spec: ServiceSpec, of mounts: [VolumeMount], in store: ObjectStore) -> Bool
+    {
+        let users: [ServiceSpec] = mounts.lazy.flatMap { store.volumes.users(of: $0.name(inSlot: 1)) }
+            .prefix(AffinityGraph.maximumGroupSize).compactMap { store.services[$0.service]?.spec }
+            .filter { $0.name != spec.name }
+        var graph = AffinityGraph()
+        for member in users + [spec] { graph.add(member) { store.services.named($0)?.spec } }
+        let rivals: [String] = graph.rivals(of: spec.name.lowercased())
+        return users.contains { rivals.contains($0.name.lowercased()) }
     }
 
     private static func isSpread(_ service: Service) -> Bool {

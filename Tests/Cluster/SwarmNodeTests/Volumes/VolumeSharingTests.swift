@@ -22,6 +22,18 @@ import Testing
         #expect(swarm.counts("web").max() == 3)
     }
 
+    @Test mutating func `replicas that avoid another user of their volume are spread`() throws {
+        try swarm.create("first", 1) { $0.mount("data") }
+        try swarm.create("web", 2, ["placement.avoid": "first"]) { $0.mount("data") }
+        #expect(swarm.counts("first") == [1, 0, 0] && swarm.counts("web") == [0, 1, 1])
+    }
+
+    @Test mutating func `no move is tried for two users that avoid each other`() throws {
+        try swarm.create("first", 1) { $0.mount("data") }
+        try swarm.create("second", 1, ["placement.avoid": "first"]) { $0.mount("data") }
+        #expect(swarm.store.volumes.operations.isEmpty && swarm.nodes("second") == ["-"])
+    }
+
     @Test(arguments: 0..<5) mutating func `a service that asks for it is spread`(way: Int) throws {
         try swarm.create("web", 3, way == 0 ? ["volume.per-node": "true"] : [:]) { spec in
             spec.mount("data")

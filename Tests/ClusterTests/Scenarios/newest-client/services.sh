@@ -45,6 +45,9 @@ shows 'State:\s+(updating|completed)' service inspect --pretty web
 succeeds service rollback --quiet --detach web
 prints '[WORD=one]' service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Env}}' web
 shows 'web scaled to 0' service scale --detach web=0
+# The end of the rollback is a write, which would overtake the client's next one.
+has_rolled_back() { ! docker service inspect web | finds rollback_started; }
+eventually 30 "the end of the rollback" has_rolled_back
 shows web service update --detach --rollback web
 prints 'job plain web' service rm job plain web
 

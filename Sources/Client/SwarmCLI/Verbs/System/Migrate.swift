@@ -51,6 +51,13 @@ enum Migrate {
         if source.services.contains(where: { !MissingData.volumes(of: $0).isEmpty }) {
             let all: [VolumeStatus] = try await invocation.client.volumeStatus().volumes
             for status in all { target.volumeStatus[status.name] = status }
+            // The list lacks data that has been copied here, until the swarm tracks it.
+            for name in Set(source.services.flatMap(MissingData.volumes)).sorted()
+            where target.volumeStatus[name]?.node == nil && !name.contains("{{") {
+                do throws(SwarmError) {
+                    target.volumeStatus[name] = try await invocation.client.volumeStatus(name).volumes.first
+                } catch { if error.code != .notFound { throw error } }
+            }
         }
         try await carryOut(try MigrationPlanner.plan(from: source, to: target, options: options), target, invocation)
     }

@@ -10,6 +10,8 @@ extension VolumeActions {
         guard scope.store.hasUpgradedNodes else {
             throw SwarmError(.conflict, "some nodes run an earlier release, whose tasks would not wait")
         }
-        return try await submit(.noteCandidates(volume: name, nodes: [], stack: scope.stack(of: name, reported: nil)))
+        let stack: String? = scope.stack(of: name, reported: nil)
+        _ = try await api.perform(.volume(.noteCandidates(volume: name, nodes: [], stack: stack)), as: .daemon)
+        return VolumeResponse()
     }
 }
