@@ -62,8 +62,12 @@ YAML
 cache() { create 6379 redis:debian redis-server --protected-mode no; }
 saves_key() { [ "$(printf 'SET key value\r\nSAVE\r\nQUIT\r\n' | on client timeout 5 busybox nc "$1" "$2" | grep -c OK)" = 3 ]; }
 
+# conda-forge's Traefik needs no library, but it names the system's loader.
 traefik() {
-  create 80 --mount "type=bind,src=$traefik,dst=/traefik,readonly" --mount "type=bind,src=$work/disk,dst=/var/log/traefik" \
+  local loader
+  loader=$(ldd /bin/sh | awk '/ld-linux/ { print $1 }')
+  create 80 --mount "type=bind,src=$traefik,dst=/traefik,readonly" --mount "type=bind,src=$loader,dst=$loader,readonly" \
+    --mount "type=bind,src=$work/disk,dst=/var/log/traefik" \
     busybox:latest /traefik --global.checkNewVersion=false --global.sendAnonymousUsage=false --entryPoints.web.address=:80 \
     --ping.entryPoint=web --log.level=INFO --log.filePath="/var/log/traefik/$service.log" \
     --accessLog.addInternals --accessLog.filePath="/var/log/traefik/$service-access.log"
