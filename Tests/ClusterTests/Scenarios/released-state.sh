@@ -44,6 +44,7 @@ compare() {
 }
 
 has_rows() { [ "$(in_service 1 store cat /data/rows | xargs)" = "$1" ]; }
+shows_upgraded_node() { [ "$(ctl swarm features | awk '$2 == "node1" { print $4 }')" = "$tree_level" ]; }
 # check_services ROWS: each task of `store` has added a row to its volume.
 check_services() {
   eventually 60 "a new task with '$1' in its volume" has_rows "$1"
@@ -52,7 +53,7 @@ check_services() {
   eventually 30 "the stack's port" serves http://198.18.0.11:8081 "release 2"
   ctl stack diff shop 1 2 | finds '^~ service' || fail "the stack's revisions do not differ"
   # A recorded node that is down keeps its level.
-  is "the feature level of the upgraded node" "$tree_level" "$(ctl swarm features | awk '$2 == "node1" { print $4 }')"
+  eventually 30 "level $tree_level of the upgraded node" shows_upgraded_node
 }
 check_node() {
   is "the standalone container's log" "single started" "$(ctl logs single)"

@@ -24,9 +24,11 @@ package struct FeatureReport: Sendable, Encodable {
     package init(_ store: ObjectStore, for principal: Principal) {
         (level, levelInUse) = (store.featureLevel, store.featureLevelInUse)
         nodes = store.nodes.sorted.map { node in
-            Entry(
+            // A node shows the newest level only once a confirmation would accept it.
+            let cap: FeatureLevel = node.description.isOfNewestLevel ? node.description.featureLevel : .floor
+            return Entry(
                 id: node.id, hostname: node.description.hostname ?? "", state: node.status.state,
-                level: node.description.featureLevel)
+                level: min(node.description.featureLevel, cap))
         }
         pendingChanges = Exemptions(store, for: principal).changes()
     }

@@ -67,8 +67,10 @@ struct StoreMigrationTests {
         try swarm.changeNode("n2") { $0.description.engine.engineVersion = "0.5.0+git1" }
         swarm.migrate()
         #expect(swarm.store.featureLevel == .floor)
+        #expect(FeatureReport(swarm.store, for: .daemon).nodes.first { $0.id == "n2" }?.level == .floor)
         try swarm.changeNode("n2") { $0.description.engine.engineVersion = "0.10.0" }
         swarm.migrate()
+        #expect(FeatureReport(swarm.store, for: .daemon).nodes.first { $0.id == "n2" }?.level == .newest)
         #expect(swarm.store.featureLevel == .newest)
     }
 
