@@ -56,7 +56,9 @@ extension Workspace {
                 _ = enforceDeadline(of: service, movable, config, obstacle: "no task listens on port \(port)")
                 return
             }
-            return finish(service, movable, notReplaced: outdated)
+            // A drain's replacement is not cancelled at the deadline, and disruption.max may keep its old task running.
+            let kept: [UpdatedSlot] = movable.filter { $0.isHalfReplaced && $0.task?.missedDeadline == true }
+            return finish(service, movable, notReplaced: outdated + kept)
         }
         let needsRepair = open.contains { !$0.isBeingReplaced && isOut($0) }
         let taken = busy.count { takesTurn($0, needsRepair: needsRepair) }

@@ -38,7 +38,7 @@ enum NodeDrain {
 extension Workspace {
     /// Makes sure that a task that has to leave its node has a successor. Returns false if its stop comes first.
     ///
-    /// If the node becomes active again, a start-first replacement is finished, and no other one begins.
+    /// If the node becomes active again, a start-first replacement that has a node is finished, and no other begins.
     mutating func replaceBeforeEvicting(_ task: SwarmTask, in slot: Slot, of service: Service) -> Bool {
         if !mustLeaveNode(task), !slot.tasks.contains(where: { $0.isReplacing && $0.replacement?.reason == .drain }) {
             var staying: SwarmTask = task

@@ -62,7 +62,8 @@ struct ReplacementRule {
         case .volume: return true
         case .drain:
             let isDrained: Bool = nodes[old.nodeID ?? ""]?.spec.availability == "drain"
-            return !old.isHeld && !mustNotOverlap && (isDrained || replacement.order == .startFirst)
+            let canFinish: Bool = replacement.order == .startFirst && !new.isUnplaceable
+            return !old.isHeld && !mustNotOverlap && (isDrained || canFinish)
         case .update:
             let isUpdating: Bool = service.updateStatus?.isPaused != true && service.stableSpec == nil
             guard replacement.order == .startFirst else { return isUpdating && !old.isHeld }

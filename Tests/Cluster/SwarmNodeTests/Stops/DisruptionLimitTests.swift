@@ -40,6 +40,31 @@ struct DisruptionLimitTests {
         #expect(swarm.counts("etcd") == [1, 0, 1])
     }
 
+    @Test mutating func `a drain that is taken back ends a replacement that has no node`() throws {
+        try create { $0.updateConfig = UpdateConfig(order: "start-first") }
+        try swarm.drain("n1")
+        try swarm.drain("n2")
+        let kept = try #require(serving.first { $0.nodeID == "n2" })
+        try swarm.changeNode("n2") { $0.spec.availability = "active" }
+        swarm.advance(3000)
+        #expect(swarm.wanted("etcd").filter { $0.slot == kept.slot }.map(\.id) == [kept.id])
+        #expect(try held().isEmpty)
+    }
+
+    @Test mutating func `an update does not complete while the limit keeps an old task on a drained node`() throws {
+        try swarm.drain("n3")
+        try swarm.create("etcd", 2, limit) {
+            $0.updateConfig = UpdateConfig(failureAction: "continue", order: "start-first")
+        }
+        try swarm.drain("n1")
+        swarm.advance(60)
+        try swarm.drain("n2")
+        try swarm.update("etcd") { $0.taskTemplate.containerSpec?.image = "v2" }
+        for _ in 1...5 { swarm.advance(700) }
+        #expect(serving.count == 1)
+        #expect(try swarm.service("etcd").updateStatus?.isPaused == true)
+    }
+
     @Test(arguments: ["down", "unknown"])
     mutating func `a slot on a node that is not heard counts as out`(state: String) throws {
         try create()
