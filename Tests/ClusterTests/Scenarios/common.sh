@@ -69,7 +69,8 @@ has_program() { command -v "$1" >/dev/null || { skip "$2" "$1 is missing"; false
 # is_selected ROW: whether this run has that row of Tests/tiers.txt, or a section of it. A run by hand has every row.
 is_selected() { [[ -z ${TEST_SCENARIOS:-} || " $TEST_SCENARIOS " == *" $1"[\ :]* ]]; }
 # is WHAT EXPECTED ACTUAL
-is() { [ "$2" = "$3" ] || fail "$1: expected '$2', found '$3'"; }
+# A failure takes one line, because a test's report keeps only that.
+is() { [ "$2" = "$3" ] || fail "$1: expected '${2//$'\n'/\\n}', found '${3//$'\n'/\\n}'"; }
 # finds WORDS...: grep that reads to the end. With -q it leaves early, and who writes to it may die of that: with pipefail a
 # failure, now and then.
 finds() { grep "$@" >/dev/null; }
