@@ -59,8 +59,7 @@ extension KernelNetwork {
         }
     }
 
-    /// TCP ends by itself, unless its task was lost with its node or is no longer the primary. The kernel would
-    /// remember it for minutes or days, and lead the next connection from the same client port there, too.
+    /// Resets the TCP connections of tasks that were lost with their node, or are no longer the primary.
     func forgetLost(_ old: DesiredNetworking?, _ new: DesiredNetworking) {
         for (id, network) in new.networks {
             let lost = network.lost.subtracting(old?.networks[id]?.lost ?? [])
@@ -69,22 +68,28 @@ extension KernelNetwork {
         }
     }
 
-    func forget(
+    /// The clients get no reset, because they may have yet to read a complete response.
+    func forgetEnded(_ old: DesiredNetworking, _ new: DesiredNetworking) {
+        endedTasks.update(from: old, to: new) { [self] id, isStale in
+            await forget(.tcp, in: networkPath(id), where: isStale)
+        }
+    }
+
+    @discardableResult func forget(
         _ transport: TransportProtocol, in namespace: String?, resets: Bool = false,
         where isStale: @escaping @Sendable (Flow) -> Bool
-    ) {
+    ) -> [Task<Void, Never>] {
         let (sweeper, host) = (self.sweeper, configuration.hostNamespace)
-        func sweep(_ ipv6: Flow.StandIn?) {
+        func sweep(_ ipv6: Flow.StandIn?) -> Task<Void, Never> {
             let reset: ConnectionReset? = resets ? ConnectionReset(hostNamespace: host, ipv6: ipv6) : nil
-            Task { await sweeper.forget(transport, in: namespace, ipv6: ipv6, reset: reset, where: isStale) }
+            return Task { await sweeper.forget(transport, in: namespace, ipv6: ipv6, reset: reset, where: isStale) }
         }
-        sweep(nil)
         // A dual-stack network's IPv6 flows are judged by the IPv4 addresses that theirs follow from.
         guard let mapping = desired?.networks.values.first(where: { networkPath($0.id) == namespace })?.ipv6 else {
-            return
+            return [sweep(nil)]
         }
         let standIn: Flow.StandIn = { mapping.ipv4Address(for: $0) ?? IPv6FlowFilter.uplinkAddress($0) ?? .init(0) }
-        sweep(standIn)
+        return [sweep(nil), sweep(standIn)]
     }
 }
 

@@ -110,6 +110,7 @@ package actor KernelNetwork {
     var departing: [String: Set<Int32>] = [:]
 
     nonisolated let sweeper: FlowSweeper
+    let endedTasks = EndedTaskSweep()
 
     package init(configuration: Configuration, logger: Logger) {
         (self.configuration, self.logger) = (configuration, logger)
@@ -160,7 +161,10 @@ package actor KernelNetwork {
         let old = self.desired
         self.desired = desired
         // After the rules: a connection that chooses again must not find the same task.
-        defer { forgetLost(old, desired) }
+        defer {
+            forgetLost(old, desired)
+            if let old { forgetEnded(old, desired) }
+        }
         // A new network or address is planned against the host's routes and links as they are now.
         let isNew = desired.networks.contains { $0.value.parent == nil && observed.networks[$0.key] == nil }
         if isNew || desired.tunnel?.address != old?.tunnel?.address { try? observeHost() }
