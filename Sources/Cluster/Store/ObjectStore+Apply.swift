@@ -141,6 +141,8 @@ extension ObjectStore {
             } else {
                 downNodes.remove(node.id)
             }
+            if case .node(let former)? = before, after != nil, former.spec == node.spec { return }
+            nodeSpecVersions[node.id] = after?.version.index
         case .network(let network):
             if network.spec.ingress == true { surroundingsChangedAt = index }
             for service in servicesByNetwork.unordered(network.id) { noteChange(of: service, at: index) }

@@ -30,6 +30,10 @@ package struct ObjectStore: Sendable {
     var pendingTasks: ChangeSet { get { fields.pendingTasks } _modify { yield &fields.pendingTasks } }
     var removableTasks: TreeSet<ObjectID> { get { fields.removableTasks } _modify { yield &fields.removableTasks } }
     var downNodes: TreeSet<ObjectID> { get { fields.downNodes } _modify { yield &fields.downNodes } }
+    /// The oldest version of each node that is known to have its current spec. An image does not keep it.
+    var nodeSpecVersions: TreeDictionary<ObjectID, UInt64> {
+        get { fields.nodeSpecVersions } _modify { yield &fields.nodeSpecVersions }
+    }
     /// What the planner found out about this history; travels with snapshots, is no part of images.
     package var settled: SettledServices { get { fields.settled } _modify { yield &fields.settled } }
     /// Empty outside the simulator.
@@ -80,6 +84,10 @@ package struct ObjectStore: Sendable {
     }
     /// Nodes that are down, by identifier.
     package var nodesDown: [Node] { downNodes.sorted().compactMap { nodes[$0] } }
+    /// Whether only the node's status or description has changed since that version.
+    package func hasSameSpec(_ node: Node, asVersion version: UInt64) -> Bool {
+        version >= nodeSpecVersions[node.id, default: node.version.index] && version <= node.version.index
+    }
     /// Tasks that are to be forgotten, by identifier.
     package var taskIDsToRemove: [ObjectID] { removableTasks.sorted() }
     /// Nodes that are gone while tasks that were given to them are not.
@@ -142,6 +150,7 @@ package struct ObjectStore: Sendable {
         var pendingTasks: ChangeSet = ChangeSet()
         var removableTasks: TreeSet<ObjectID> = []
         var downNodes: TreeSet<ObjectID> = []
+        var nodeSpecVersions: TreeDictionary<ObjectID, UInt64> = [:]
         var settled: SettledServices = SettledServices()
         var mutations: PlanMutations = []
         var changedAt: TreeDictionary<ObjectID, UInt64> = [:]

@@ -187,7 +187,8 @@ package struct RequestHandler {
     private func updateNode(_ id: ObjectID, _ version: UInt64, _ spec: NodeSpec) throws(SwarmError) -> Outcome
     {
         guard var node = store.nodes[id] else { throw notFound("node", id) }
-        try requireVersion(version, node.version)
+        // A node reports on itself at any time, as just after it has joined. Only another edit is a conflict.
+        if !store.hasSameSpec(node, asVersion: version) { try requireVersion(version, node.version) }
         guard ["worker", "manager"].contains(spec.role) else {
             throw SwarmError(.invalidArgument, "invalid Role: \"\(spec.role)\"")
         }
