@@ -33,9 +33,11 @@ create_pending_change() {
 }
 
 names_held_rule='tostring | contains("DOCKER-USER") and contains("node3")'
-lists_held_rule() { api "$1" /swarmd/features | jq -e "[.PendingChanges[] | {Subject, Text} | $names_held_rule] == [true]"; }
+lists_held_rule() {
+  api "$1" /swarmd/features | jq -e "[.PendingChanges[] | {Subject, Text}] | map(select($names_held_rule | not).Subject) == [\"stack bank\"] and length == 2"
+}
 doctor_names_held_rule() { { SWARM_BIN=$new ctl doctor --format json || true; } | jq -e "any(.Findings[]; $names_held_rule)"; }
-# All nodes run this tree. The rule is the only pending change, and it keeps the level down.
+# All nodes run this tree. The rule and the metadata access of the limited stack are pending, and keep the level down.
 check_pending_change() {
   local node deadline
   for node in "${nodes[@]}"; do eventually 30 "node $node to list the rule as the pending change" lists_held_rule "$node"; done

@@ -8,6 +8,7 @@ package struct BuildPermit: Sendable, Equatable {
         package var forbidsHostPaths = false
         package var forbidsHostNetwork = false
         package var egressList: String?
+        package var grantsMetadata = false
         /// Whether an admission level or an image policy applies, so that a name must not be forged.
         package var restrictsNames = false
         /// The build's names that another stack owns, or that a service outside the stack would run.
@@ -19,6 +20,7 @@ package struct BuildPermit: Sendable, Equatable {
     package let forbidsHostPaths: Bool
     package let forbidsHostNetwork: Bool
     package let egressList: String?
+    package let grantsMetadata: Bool
 
     /// The stack that a build belongs to. A limited caller need not name it, because the image's name tells.
     package static func stack(of options: BuildOptions, for principal: Principal) throws(SwarmError) -> String? {
@@ -34,6 +36,7 @@ package struct BuildPermit: Sendable, Equatable {
 
     package init(_ options: BuildOptions, for principal: Principal, under policy: Policy) throws(SwarmError) {
         (forbidsHostPaths, egressList) = (policy.forbidsHostPaths, policy.egressList)
+        grantsMetadata = policy.grantsMetadata
         forbidsHostNetwork = policy.forbidsHostNetwork || egressList != nil
         if forbidsHostNetwork, options.network == .host {
             throw Self.refusal("[host-network] the build asks for the node's network: use the default network")

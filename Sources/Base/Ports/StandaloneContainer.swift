@@ -24,6 +24,8 @@ package struct StandaloneContainer: Sendable, Equatable, Codable {
     package var isPrivileged = false
     /// For a build: the egress list of its stack.
     package var egressCeiling: String?
+    /// False if it was granted a cloud's metadata service. Nil if it has kept that access from an earlier release.
+    package var closesMetadata: Bool?
     /// Seconds; nil leaves it to the daemon (10).
     package var stopTimeout: Int?
     package var domainname = ""

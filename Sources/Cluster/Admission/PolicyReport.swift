@@ -1,5 +1,5 @@
 package import Store
-import SwarmCore
+package import SwarmCore
 import SwarmModel
 
 /// A stack's policy together with its usage and the violations of its stored services.
@@ -26,6 +26,7 @@ package struct PolicyReport: Sendable, Encodable {
     package let usage: Amounts
     package let allowFrom: String?
     package let allowTo: String?
+    package let metadata: MetadataService.Access?
     package let weight: Int
     package let maxPriority: Int?
     /// One line for each violation, ordered by service.
@@ -45,7 +46,7 @@ package struct PolicyReport: Sendable, Encodable {
         policy = policies.stored(name)
         version = policy == nil ? 0 : store.resource(ofKind: StackPolicy.kind, named: name)?.version.index ?? 0
         (level, mode) = (effective.level, effective.mode)
-        (allowFrom, allowTo) = (effective.allowFrom, effective.allowTo)
+        (allowFrom, allowTo, metadata) = (effective.allowFrom, effective.allowTo, effective.metadata)
         (weight, maxPriority) = (effective.weight, effective.maxPriority)
         quota = Amounts(nanoCPUs: effective.nanoCPUs, memoryBytes: effective.memoryBytes)
         func total(_ resource: QuotaResource) -> Int64 {
@@ -98,6 +99,7 @@ package struct PolicyReport: Sendable, Encodable {
         case usage = "Usage"
         case allowFrom = "AllowFrom"
         case allowTo = "AllowTo"
+        case metadata = "Metadata"
         case weight = "Weight"
         case maxPriority = "MaxPriority"
         case violations = "Violations"

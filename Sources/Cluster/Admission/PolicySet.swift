@@ -1,5 +1,5 @@
 package import Store
-import SwarmCore
+package import SwarmCore
 package import SwarmModel
 
 /// The policies of a swarm.
@@ -23,6 +23,9 @@ package struct PolicySet: Sendable {
             if rules.allowTo != allowTo { rules.limitsFailover = true }
             if !hasList { rules.limitsFailover = nil }
             (rules.allowFrom, rules.allowTo) = (policy.allowFrom, allowTo)
+            if policy.metadata != nil || rules.closesMetadata != nil {
+                rules.closesMetadata = policy.metadata != .allow
+            }
         }
     }
 
@@ -50,6 +53,8 @@ package struct EffectivePolicy: Sendable {
     package let memoryBytes: Int64?
     package let allowFrom: String?
     package let allowTo: String?
+    /// Nil if neither policy decides. An egress list that names the service's address allows it.
+    package let metadata: MetadataService.Access?
     package let weight: Int
     package let maxPriority: Int?
     private let own: StackPolicy?
@@ -64,6 +69,9 @@ package struct EffectivePolicy: Sendable {
         memoryBytes = own?.memoryBytes ?? inherited?.memoryBytes
         allowFrom = (own?.allowFrom ?? inherited?.allowFrom).flatMap { $0 == StackPolicy.unrestricted ? nil : $0 }
         allowTo = (own?.allowTo ?? inherited?.allowTo).flatMap { $0 == StackPolicy.unrestricted ? nil : $0 }
+        let listed: MetadataService.Access? = allowTo.map(MetadataService.isNamed(inList:)) == true ? .allow : nil
+        metadata =
+            own?.metadata ?? (own?.allowTo == nil ? inherited?.metadata ?? listed : listed ?? inherited?.metadata)
         weight = own?.weight ?? inherited?.weight ?? 1
         maxPriority = own?.maxPriority ?? inherited?.maxPriority
         allowed = (own?.allowed ?? []) + (inherited?.allowed ?? [])

@@ -24,6 +24,8 @@ package struct StackPolicy: ResourcePayload, Equatable {
     package var allowFrom: String?
     /// The egress list that all services and builds must keep to.
     package var allowTo: String?
+    /// Whether services and builds may connect to a cloud's metadata service.
+    package var metadata: MetadataService.Access?
     /// Divides the stack's dominant share when tasks wait for room.
     package var weight: Int?
     package var maxPriority: Int?
@@ -95,6 +97,7 @@ package struct StackPolicy: ResourcePayload, Equatable {
         case memoryBytes = "MemoryBytes"
         case allowFrom = "AllowFrom"
         case allowTo = "AllowTo"
+        case metadata = "Metadata"
         case weight = "Weight"
         case maxPriority = "MaxPriority"
     }

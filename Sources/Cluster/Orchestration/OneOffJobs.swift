@@ -22,6 +22,7 @@ extension Workspace {
             PolicySet(store).imposeRules(on: &job)
         }
         job.editImposedRules { $0.limitsFailover = parent.imposedRules?.limitsFailover }
+        job.editImposedRules { $0.closesMetadata = parent.imposedRules?.closesMetadata }
         if job.quarantine == nil || job.quarantine?.isInherited == true {
             job.quarantine = parent.quarantine?.inherited
         }

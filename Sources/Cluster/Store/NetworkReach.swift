@@ -15,6 +15,13 @@ extension ObjectStore {
         !spec.attachments.isEmpty && spec.attachments.allSatisfy { networks[$0.target ?? ""]?.spec.isInternal == true }
     }
 
+    /// Whether its tasks have a route of their own to outside addresses, and the nodes can filter it.
+    package func hasFilteredEgress(_ spec: ServiceSpec) -> Bool {
+        let targets = spec.attachments.compactMap(\.target)
+        return !spec.isExternal && !spec.isSidecar && !targets.contains("none") && !hasOnlyInternalNetworks(spec)
+            && unfilteredNetwork(among: targets) == nil
+    }
+
     /// Whether its tasks have a default route only because they publish a port.
     package func routesOnlyThroughIngress(_ spec: ServiceSpec) -> Bool {
         hasOnlyInternalNetworks(spec) && spec.endpointSpec?.ports?.contains { !$0.isHostMode } == true

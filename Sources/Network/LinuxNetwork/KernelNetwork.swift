@@ -97,6 +97,7 @@ package actor KernelNetwork {
     var ipv6: KernelIPv6
     var policy: KernelPolicy
     var egress = KernelEgress()
+    var metadataPins = MetadataPins()
     /// By network: the table that hands connections to the daemon.
     var redirectRules: [String: String] = [:]
     /// What notifications have pointed to since the last repair.
@@ -149,6 +150,7 @@ package actor KernelNetwork {
         try observe()
         policy.adopt(observed.networks.keys)
         egress.adopt(observed.networks.keys)
+        metadataPins.uncertain = Set(observed.networks.keys)
     }
 
     /// Makes the kernel match; one bad object never keeps the others from being applied.
@@ -174,6 +176,7 @@ package actor KernelNetwork {
         replyTables.apply(desired, &observed)
         applyPolicy(desired, &report)
         applyEgress(desired, &report)
+        applyMetadataPins(desired)
         presence.setPorts(desired.publishedPorts)
         reportAddresses()
         return report
@@ -270,6 +273,7 @@ package actor KernelNetwork {
             observed.networks[id]?.gatewayTable = nil
             policy.suspect(id)
             egress.suspect(id)
+            metadataPins.uncertain.insert(id)
             restoreRedirects(inNetwork: id)
         }
         do throws(SwarmError) {
@@ -292,6 +296,7 @@ package actor KernelNetwork {
         repairs += applyIPv6(desired, &report)
         repairs += replyTables.apply(desired, &observed)
         repairs += applyPolicy(desired, &report) + applyEgress(desired, &report)
+        applyMetadataPins(desired)
         if damage.firewall { repairs += userChains.update(isThorough: true) }
         if damage.firewall, let isOpen = firewall.isOpen { repairs += firewall.update(isOpen: isOpen) }
         if damage.firewall, ipv6.firewall.isOpen == true { repairs += ipv6.firewall.update(isOpen: true) }

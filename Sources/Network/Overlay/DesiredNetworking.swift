@@ -105,6 +105,8 @@ package struct DesiredSandbox: Sendable, Equatable {
     package var ownRouting: OwnRouting?
     /// Nil if it may connect to every address.
     package var egressLimit: EgressLimit?
+    /// Whether it may connect to a cloud's metadata service, as far as its egress lists allow.
+    package var reachesMetadata = false
     /// Kernel settings of the namespace, by their path under /proc/sys.
     package var sysctls: [String: String] = [:]
 

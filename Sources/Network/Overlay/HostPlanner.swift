@@ -39,6 +39,8 @@ struct HostPlanner {
         let portsByConnection: [Int?: [PublishedPort]] = Dictionary(grouping: ports) {
             $0.mode == .ingress ? ingress : connectionIndex(of: $0)
         }
+        let granted = desired.sandboxes.values.filter(\.reachesMetadata).flatMap(\.interfaces)
+        let grants = Dictionary(grouping: granted, by: \.networkID)
         for (index, connection) in connections.enumerated() {
             let network: DesiredNetwork = connection.network
             let own: [PublishedPort] = portsByConnection[index] ?? []
@@ -51,6 +53,7 @@ struct HostPlanner {
                 nodeAddress: network.isIngress ? network.nodeAddress : nil, forwarded: forwarded)
             if let old = observed.networks[network.id]?.gatewayTable { table.keepSlots(of: old) }
             table.ipv6 = network.ipv6
+            table.metadata = MetadataFilter(granted: grants[network.id]?.map(\.mac) ?? [])
             if network.vni == nil, !network.isIngress {
                 table.hostPath = HostPath(gateway: network.gateway, isHostAddress: connection.isRouted)
             }

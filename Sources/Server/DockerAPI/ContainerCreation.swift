@@ -193,6 +193,9 @@ struct ContainerCreation {
     {
         var wishes = StandaloneContainer()
         wishes.networkMode = mode
+        // An image's labels do not count, because its author is not the admin.
+        wishes.closesMetadata =
+            try MetadataService.Access(parsing: body.Labels?[MetadataService.label] ?? "deny") == .deny
         let mac = try wantedMAC(mode)
         wishes.endpoints = try endpoints(mode)
         wishes.exposedPorts = ContainerPortRange.singlePorts(

@@ -40,3 +40,4 @@ ctl stack deploy --resolve-image never --detach=false -c "$CLUSTER_DIR/stack.yml
 cluster ctl 3 run -d --name visitor --network back busybox:latest sleep 1000 >/dev/null
 python3 -B "$(dirname "$0")/network-policy/check.py" "$root/Scripts/cluster"
 python3 -B "$(dirname "$0")/network-policy/egress.py" "$root/Scripts/cluster"
+python3 -B "$(dirname "$0")/network-policy/metadata.py" "$root/Scripts/cluster"

@@ -41,6 +41,8 @@ package struct PolicyRemedy: Sendable, Equatable {
         PolicyRemedy("allow", "pool-share", stack)
     }
 
+    package static func grantingMetadata(to stack: String?) -> PolicyRemedy { PolicyRemedy("metadata", "allow", stack) }
+
     /// To follow "or". Only the default policy covers a service outside stacks, and what it grants, all stacks get.
     package var advice: String {
         let word: String = value.contains(where: "*[".contains) ? "\"\(value)\"" : value

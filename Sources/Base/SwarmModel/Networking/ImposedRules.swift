@@ -20,6 +20,8 @@ package struct ImposedRules: Sendable, Hashable, Codable {
     package var limitsFailover: Bool?
     /// True if its certificates lack the name without the stack's prefix, which could be another service's.
     package var omitsShortName: Bool?
+    /// False if a policy grants it a cloud's metadata service. Nil if it has kept that access from an earlier release.
+    package var closesMetadata: Bool?
     /// While it lasts, ``allowTo`` is `none`. It is not in the spec, so that no deployment or rollback ends it.
     package var egressQuarantine: Quarantine?
 
@@ -32,6 +34,7 @@ package struct ImposedRules: Sendable, Hashable, Codable {
         case checksCallers = "ChecksCallers"
         case limitsFailover = "LimitsFailover"
         case omitsShortName = "OmitsShortName"
+        case closesMetadata = "ClosesMetadata"
         case egressQuarantine = "EgressQuarantine"
     }
 }

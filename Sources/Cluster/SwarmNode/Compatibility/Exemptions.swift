@@ -24,6 +24,7 @@ package struct Exemptions {
         }
         let unchecked: [Service] = failover.unchecked
         return services.flatMap { changes(of: $0, beside: unchecked) }
+            + MetadataExemptions(store).changes(for: principal)
             + (principal.stacks == nil ? store.nodes.sorted.compactMap(change) : [])
     }
 
@@ -50,6 +51,7 @@ package struct Exemptions {
             if VolumeSharing.canKeepTogether(stored, in: store) { service.volumeSharing = .together }
             if service != stored { draft.put(.service(service)) }
         }
+        MetadataExemptions(store).end(in: &draft)
     }
 
     private func changes(of service: Service, beside unchecked: [Service]) -> [PendingChange] {

@@ -8,6 +8,7 @@ struct EgressCheck {
     let store: ObjectStore
 
     func apply(to service: inout Service) -> [String] {
+        if store.services[service.id] == nil { service.editImposedRules { $0.closesMetadata = true } }
         PolicySet(store).imposeRules(on: &service)
         let (name, old): (String, Service?) = (service.spec.name, store.services[service.id])
         guard store.routesOnlyThroughIngress(service.spec) else {

@@ -458,6 +458,7 @@ extension StandaloneMachine {
         }
         result.sandboxes[member.id] = DesiredSandbox(
             id: member.id, interfaces: interfaces, defaultNetwork: defaultNetwork)
+        result.sandboxes[member.id]?.reachesMetadata = member.wishes.closesMetadata != true
         if member.wishes.isPrivileged || OwnRouting.isAllowed(byCapabilities: member.addedCapabilities) {
             let targets: [UInt16] = member.wishes.ports.filter { $0.transport == "tcp" }.map(\.containerPort)
             result.sandboxes[member.id]?.ownRouting = OwnRouting(targetPorts: targets)

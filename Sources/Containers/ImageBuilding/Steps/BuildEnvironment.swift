@@ -1,4 +1,5 @@
 import BuildPlanning
+import SwarmCore
 
 /// What the steps of one build share.
 struct BuildEnvironment: Sendable {
@@ -12,6 +13,9 @@ struct BuildEnvironment: Sendable {
     let proxies: [String: String]
 
     var options: BuildOptions { job.options }
-    /// As in BuildKit, `ADD` fetches from the node, unless a policy forbids that.
-    var fetchingNetwork: BuildNetwork? { node.forbidsHostNetwork ? network : nil }
+    /// As in BuildKit, `ADD` fetches from the node, unless a policy forbids that. For a cloud's metadata service, the
+    /// rules of the build's network decide.
+    func fetchingNetwork(for url: String) -> BuildNetwork? {
+        node.forbidsHostNetwork || MetadataService.isHost(ofURL: url) ? network : nil
+    }
 }

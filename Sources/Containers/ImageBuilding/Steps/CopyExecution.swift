@@ -96,7 +96,7 @@ struct CopyExecution {
             found = [try Self.file(in: FileTree(root: folder), as: name)]
         case .repository(let source):
             let checkout = GitCheckout(
-                source: source, network: build.fetchingNetwork, proxies: build.proxies,
+                source: source, network: build.fetchingNetwork(for: source.url), proxies: build.proxies,
                 keepsGitFolder: step.keepsGitFolder)
             let (context, commits) = try await checkout.run(into: folder)
             guard commits.contains(where: { $0.hasPrefix(step.checksum) }) else {
@@ -125,7 +125,7 @@ struct CopyExecution {
         let container = try await build.workspace.container(on: Layers())
         var buildah = try await build.workspace.command(
             ["add", "--quiet", "--", container.name, url, "/file"], isIsolated: true)
-        buildah.network = build.fetchingNetwork
+        buildah.network = build.fetchingNetwork(for: url)
         buildah.environment.merge(build.proxies) { $1 }
         try await buildah.output(orFail: "cannot download \(name)")
         if !step.checksum.isEmpty {

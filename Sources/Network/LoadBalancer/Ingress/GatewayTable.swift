@@ -34,6 +34,7 @@ package struct GatewayTable: Sendable, Equatable {
     package var ipv6: IPv6Mapping?
     /// The forward rules of ``IngressFilter``; empty on other networks.
     package var ingressRules: [String] = []
+    package var metadata = MetadataFilter()
     /// Set for the whole life of a bridge network, and nil for an overlay.
     package var hostPath: HostPath?
     /// By the port on the uplink's address: the key of its pool.
@@ -87,7 +88,8 @@ package struct GatewayTable: Sendable, Equatable {
     package func replacement() -> WholeTable {
         let content: String =
             targetMap.declaration + objects(of: Array(pools.keys)).declaration + portMap.declaration
-            + (hostPath == nil ? "" : HostPath.declaration) + baseChains.map(\.declaration).joined()
+            + (hostPath == nil ? "" : HostPath.declaration) + MetadataFilter.declaration
+            + baseChains.map(\.declaration).joined()
         return WholeTable(name: Self.tableName, content: content)
     }
 
@@ -151,12 +153,13 @@ package struct GatewayTable: Sendable, Equatable {
             if let node { post.append("\(family) saddr \(host) ct status dnat snat \(family) to \(node)") }
         }
         let chains: [RuleChain] = [
+            metadata.chain,
             RuleChain(name: "pre", hook: "nat hook prerouting priority dstnat", rules: pre),
             RuleChain(name: "post", hook: "nat hook postrouting priority srcnat", rules: post),
             // NAT skips invalid packets, which would leave with a task's address.
             RuleChain(
                 name: "forward", hook: "filter hook forward priority filter",
-                rules: [RuleText.establishedShortcut]
+                rules: MetadataFilter.forwardRules + [RuleText.establishedShortcut]
                     + (translatesEgress ? ["ct state invalid oifname \(link) drop"] : [])
                     + RuleText.segmentClamps(on: link) + ingressRules),
         ]

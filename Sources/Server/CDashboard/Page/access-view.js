@@ -25,10 +25,11 @@ function withAllStacks(reports) {
 }
 
 /** @param {any} report A policy's. @returns {Child} */
-function rules({ Policy, AllowFrom, AllowTo, Weight, MaxPriority, Violations }) {
+function rules({ Policy, AllowFrom, AllowTo, Metadata, Weight, MaxPriority, Violations }) {
   const pairs = [
     ["Exempt from", Policy?.Allowed?.join(", ")], ["Shared", Policy?.Shared?.join(", ")], ["Allow list", AllowFrom],
-    ["Egress list", AllowTo], ["Weight", Weight === 1 ? null : Weight], ["Highest priority", MaxPriority],
+    ["Egress list", AllowTo], ["Cloud metadata", Metadata],
+    ["Weight", Weight === 1 ? null : Weight], ["Highest priority", MaxPriority],
   ];
   return [
     pairs.map(([label, value]) => value != null && h("div", h("span.muted", `${label}: `), value)),

@@ -18,6 +18,7 @@ const fields = [
   { key: "Shared", label: "Shared names, such as network:proxy", flag: "--share", undo: "--unshare" },
   { key: "AllowFrom", label: "Default allow list, such as ./*", flag: "--allow-from" },
   { key: "AllowTo", label: "Egress list", flag: "--allow-to" },
+  { key: "Metadata", label: "Cloud metadata service", flag: "--metadata", options: ["allow", "deny"] },
   { key: "Weight", label: "Weight when tasks wait for room", flag: "--weight", type: "number" },
   { key: "MaxPriority", label: "Highest priority", flag: "--max-priority", type: "number" },
 ];

@@ -40,6 +40,7 @@ struct ServiceExplanation {
         let slots: Set<Int> = Set(survey.slots.compactMap(\.tasks.last?.slot) + [1])
         findings += VolumeFindings(context: context).findings(of: service, slots: slots.sorted())
         findings += VolumeFindings(context: context).mounts(of: service)
+        findings += [MetadataFinding(service: service, context: context).finding].compactMap(\.self)
         return Explanation(
             kind: .service, id: service.id, name: service.spec.name, summary: runs?.summary ?? summary,
             findings: findings)

@@ -1,3 +1,4 @@
+import BuildPlanning
 import ClusterSecurity
 import Dispatching
 import FoundationEssentials
@@ -167,11 +168,11 @@ final class StandaloneDriver {
         if let info { events.publish("destroy", info) }
     }
 
-    func openSandbox(_ id: String, on network: String?, stack: String?, egress: String?) async throws(SwarmError) {
+    func openSandbox(_ id: String, on network: String?, stack: String?, permit: BuildPermit) async throws(SwarmError) {
         sandboxes.insert(id)
         step(
             .created(
-                BuildSandbox.container(id: id, on: network, stack: stack, egress: egress, at: context.clock.timestamp())
+                BuildSandbox.container(id: id, on: network, stack: stack, permit: permit, at: context.clock.timestamp())
             ))
         try await request { .start(containerID: id, ticket: $0) }
     }

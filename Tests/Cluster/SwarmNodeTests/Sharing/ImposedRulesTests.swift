@@ -21,7 +21,7 @@ struct ImposedRulesTests {
         }
         #expect(lists == ["./*", "web"])
         try swarm.setPolicy("a") { ($0.allowTo, $0.allowFrom) = ("any", "any") }
-        #expect(swarm.holders.map(\.id) == ids && swarm.holders.allSatisfy { $0.imposedRules == nil })
+        #expect(swarm.holders.map(\.id) == ids && swarm.holders.allSatisfy { $0.imposedRules?.allowTo == nil })
     }
 
     @Test mutating func `a caller stays within the policy`() throws {

@@ -16,6 +16,7 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         Flag("disallow", .list(), "Remove an entry of --allow"),
         Flag("allow-to", .list(), "Egress list that all services and builds must keep to (\"any\", \"inherit\")"),
         Flag("allow-from", .list(), "Allow list of the services that have none, such as ./* (\"any\", \"inherit\")"),
+        Flag("metadata", .string, "Access to a cloud's metadata service (\"allow\", \"deny\", \"inherit\")"),
         Flag("weight", .string, "Weight of the stack's share when tasks wait for room (1 to 1000, \"inherit\")"),
         Flag("max-priority", .string, "Highest placement.priority of its services (-100 to 100, \"inherit\")"),
     ]
@@ -28,6 +29,7 @@ struct PolicyChange: Encodable, Sendable, Equatable {
     var memoryBytes: Int64?
     var allowTo: String?
     var allowFrom: String?
+    var metadata: String?
     var weight: Int64?
     var maxPriority: Int64?
 
@@ -39,12 +41,14 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         shared = stored["Shared"]?.elements.compactMap(\.text)
         (nanoCPUs, memoryBytes) = (stored["NanoCPUs"]?.integer, stored["MemoryBytes"]?.integer)
         (allowTo, allowFrom) = (stored["AllowTo"]?.text, stored["AllowFrom"]?.text)
+        metadata = stored["Metadata"]?.text
         (weight, maxPriority) = (stored["Weight"]?.integer, stored["MaxPriority"]?.integer)
     }
 
     mutating func apply(_ flags: ParsedFlags) throws {
         if let text = flags.text("level") { level = text == "inherit" ? nil : text }
         if let text = flags.text("mode") { mode = text == "inherit" ? nil : text }
+        if let text = flags.text("metadata") { metadata = text == "inherit" ? nil : text }
         if let amount = try flags.text("cpus").map(Size.nanoCPUs) { nanoCPUs = amount == 0 ? nil : amount }
         if let amount = try flags.text("memory").map(ByteCount.flag.parse) { memoryBytes = amount == 0 ? nil : amount }
         shared = try Self.edited(shared, flags, adding: "share", removing: "unshare")
@@ -85,6 +89,7 @@ struct PolicyChange: Encodable, Sendable, Equatable {
         case memoryBytes = "MemoryBytes"
         case allowTo = "AllowTo"
         case allowFrom = "AllowFrom"
+        case metadata = "Metadata"
         case weight = "Weight"
         case maxPriority = "MaxPriority"
     }

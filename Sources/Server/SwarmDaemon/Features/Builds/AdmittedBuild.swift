@@ -88,7 +88,7 @@ struct AdmittedBuild: Sendable {
         }
         var policy = BuildPermit.Policy()
         (policy.forbidsHostPaths, policy.forbidsHostNetwork) = (enforces(.hostPath), enforces(.hostNetwork))
-        policy.egressList = effective.allowTo
+        (policy.egressList, policy.grantsMetadata) = (effective.allowTo, effective.metadata == .allow)
         policy.restrictsNames = enforces(.name) || !store.resources(ofKind: ImagePolicy.kind).isEmpty
         return policy
     }

@@ -12,12 +12,12 @@ import SwarmNode
 /// It so gets what a container on that network gets: an address, DNS and a route out. It is never saved, so its
 /// namespace goes when the daemon restarts.
 enum BuildSandbox {
-    static func container(id: String, on network: String?, stack: String?, egress: String?, at time: Timestamp)
+    static func container(id: String, on network: String?, stack: String?, permit: BuildPermit, at time: Timestamp)
         -> ContainerInfo
     {
         var settings = StandaloneContainer()
         settings.endpoints = network.map { [.init(networkID: $0, networkName: $0, isOverlay: false)] } ?? []
-        settings.egressCeiling = egress
+        (settings.egressCeiling, settings.closesMetadata) = (permit.egressList, !permit.grantsMetadata)
         let name = PolicyIdentity.containerName(ofBuild: id, stack: stack)
         var info = ContainerInfo(
             id: id, name: name, image: "", imageID: "", labels: [:], state: .created, createdAt: time)

@@ -71,7 +71,7 @@ struct NodeBuild: BuildNode {
     func openNetwork(id: String, isConnected: Bool) async throws(SwarmError) -> (namespace: String, resolvConf: String)
     {
         try await api.node.standalone.openSandbox(
-            id, on: isConnected ? build.networkID ?? "bridge" : nil, stack: stack, egress: build.permit.egressList)
+            id, on: isConnected ? build.networkID ?? "bridge" : nil, stack: stack, permit: build.permit)
         let search = api.node.context.ports.network.hostResolver().search
         return (
             api.facts.namespaceDirectory + "/" + id, DNSConfig().resolverFile(isOnOverlay: true, searchDomains: search)

@@ -1,0 +1,42 @@
+package import SwarmCore
+
+/// The rules that refuse connections from a network to a cloud's metadata service, unless their container has a grant.
+package struct MetadataFilter: Sendable, Equatable {
+    private static let pinTableName = "bridge swarm_metadata"
+
+    static let declaration = [
+        ("metadata4", "ipv4_addr", MetadataService.ipv4Addresses),
+        ("metadata6", "ipv6_addr", MetadataService.ipv6Addresses),
+    ].map { "  set \($0.0) { type \($0.1); elements = \(RuleText.set($0.2)); }\n" }.joined()
+
+    /// For the start of the forward chain, so that a withdrawn grant ends its connections. Replies pass, because the
+    /// load balancers of Azure and Google send their health probes from these addresses.
+    static let forwardRules = ["ip daddr @metadata4", "ip6 daddr @metadata6"].map {
+        "oifname \"\(Uplink.innerName)\" \($0) ct direction original jump to_metadata"
+    }
+
+    /// The containers of this node that have a grant.
+    private let granted: [MACAddress]
+
+    package init(granted: [MACAddress] = []) { self.granted = Set(granted).sorted() }
+
+    /// Some clouds serve DNS and the time at the same address.
+    var chain: RuleChain {
+        let grants = granted.isEmpty ? [] : ["ether saddr \(RuleText.set(granted)) return"]
+        return RuleChain(
+            name: "to_metadata",
+            rules: grants + [
+                "udp dport { 53, 123 } return", "tcp dport 53 return", "meta l4proto tcp reject with tcp reset",
+                "reject with icmpx type admin-prohibited",
+            ])
+    }
+
+    /// The transaction that reserves each granted hardware address for its link. A raw socket could forge it otherwise.
+    package static func pinning(_ links: [String: MACAddress]) -> String {
+        guard !links.isEmpty else { return WholeTable.removal(of: pinTableName) }
+        let pairs = RuleText.set(links.map { "\"\($0.key)\" . \($0.value)" }.sorted())
+        let rule = "ether saddr \(RuleText.set(Set(links.values).sorted())) iifname . ether saddr != \(pairs) drop"
+        let chain = RuleChain(name: "from_port", hook: "filter hook prerouting priority -200", rules: [rule])
+        return WholeTable(name: pinTableName, content: chain.declaration).creation
+    }
+}
