@@ -180,6 +180,10 @@ package struct RootRotation: Sendable, Hashable, Codable {
     /// The same name and key, signed by the root that goes: for those who know only that one.
     package var crossSigned: String
     package var key: String
+    /// Nil until every node that is ready has a certificate of this root.
+    package var awaited: AwaitedNodes?
+    /// True if it came with a backup. It may have ended since, so that some nodes trust only this root.
+    package var isRestored: Bool?
 
     package init(certificate: String, crossSigned: String, key: String) {
         self.certificate = certificate
@@ -188,7 +192,8 @@ package struct RootRotation: Sendable, Hashable, Codable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case certificate = "Certificate", crossSigned = "CrossSigned", key = "Key"
+        case certificate = "Certificate", crossSigned = "CrossSigned", key = "Key", awaited = "Awaited"
+        case isRestored = "Restored"
     }
 }
 
@@ -232,6 +237,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
     package var restoredAt: Timestamp?
     /// Nil unless the last restore was made without `--force`.
     package var takeover: Takeover?
+    package var lostKeys: LostKeys?
 
     /// What a restored swarm does about the backup's nodes that have not come over.
     package enum Takeover: String, Sendable, Codable {
@@ -269,7 +275,7 @@ package struct Cluster: Sendable, Codable, Equatable, SwarmObject {
             rootCertificates = "RootCertificates", rootRotation = "RootRotation", rootEpoch = "RootEpoch",
             lastForcedRotation = "LastForcedRotation", gossipKeys = "GossipKeys",
             gossipKeysChangedAt = "GossipKeysChangedAt", removedNodes = "RemovedNodes", volumeOnLoss = "VolumeOnLoss",
-            restoreID = "RestoreID", restoredAt = "RestoredAt", takeover = "Takeover"
+            restoreID = "RestoreID", restoredAt = "RestoredAt", takeover = "Takeover", lostKeys = "LostKeys"
     }
 
     package var uniqueName: String? { spec.name }

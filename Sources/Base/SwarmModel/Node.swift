@@ -172,6 +172,8 @@ package struct Node: Sendable, Codable, Equatable, SwarmObject {
     package var description: NodeDescription
     package var status: NodeStatus
     package var managerStatus: ManagerStatus?
+    /// True from a demotion until the node has served as a worker for a while, or its keys are replaced.
+    package var mayHoldKeys: Bool?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -192,7 +194,7 @@ package struct Node: Sendable, Codable, Equatable, SwarmObject {
     enum CodingKeys: String, CodingKey {
         case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
             spec = "Spec", description = "Description", status = "Status",
-            managerStatus = "ManagerStatus"
+            managerStatus = "ManagerStatus", mayHoldKeys = "MayHoldKeys"
     }
 
     package var uniqueName: String? { nil }

@@ -78,8 +78,11 @@ extension EngineClient {
         try await post("/nodes/\(node.id)/update", ["version": String(node.version.index)], body: spec)
     }
 
-    package func removeNode(_ argument: String, force: Bool) async throws(SwarmError) {
-        _ = try await bytes(.delete, "/nodes/" + argument, force ? ["force": "1"] : [:])
+    /// Returns the warnings.
+    package func removeNode(_ argument: String, force: Bool, isWiped: Bool) async throws(SwarmError) -> [String] {
+        let query: Query = isWiped ? ["force": force ? "1" : "0", "wiped": "1"] : force ? ["force": "1"] : [:]
+        let answer = try await bytes(.delete, "/nodes/" + argument, query)
+        return (try? JSONValue(parsing: answer))?["Warnings"]?.elements.compactMap(\.text) ?? []
     }
 
     // MARK: The swarm

@@ -23,7 +23,8 @@ package indirect enum ControlRequest: Sendable, Equatable {
     case updateConfig(id: ObjectID, version: UInt64, ConfigSpec)
     case removeConfig(id: ObjectID)
     case updateNode(id: ObjectID, version: UInt64, NodeSpec)
-    case removeNode(id: ObjectID, force: Bool)
+    /// `isWiped` says that a lost manager's keys need no replacement.
+    case removeNode(id: ObjectID, force: Bool, isWiped: Bool = false)
     /// A node whose join token has been checked; asking twice changes nothing.
     case joinSwarm(NodeJoin)
     /// For a standalone container of that node; asking twice changes nothing.

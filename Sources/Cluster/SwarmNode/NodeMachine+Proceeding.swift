@@ -136,11 +136,12 @@ extension NodeMachine {
         var batch: [Proposal] = []
         var bytes = 0
         effects += migrate(at: time, &batch)
-        let takesRequests = manager.map { manager in
-            // With what goes anyway they cost no sync of their own.
-            manager.pipeline.isWorthBatch(of: waiting.count) || !manager.statuses.isEmpty && !isHoldingStatuses
-                || !manager.plan.isEmpty || !manager.nodesToCheck.isEmpty
-        } ?? false
+        let takesRequests =
+            manager.map { manager in
+                // With what goes anyway they cost no sync of their own.
+                manager.pipeline.isWorthBatch(of: waiting.count) || !manager.statuses.isEmpty && !isHoldingStatuses
+                    || !manager.plan.isEmpty || !manager.nodesToCheck.isEmpty
+            } ?? false
         while takesRequests, batch.count < Pipeline.writesPerBatchMax, bytes < Pipeline.batchBytesMax,
             manager?.pipeline.hasRoom == true, let pending = requestShares.next(from: &waiting)
         {
@@ -226,7 +227,7 @@ extension NodeMachine {
             handler.principal = principal
             handler.unreachable = deadNodes.union(absentNodes).union(manager?.levels.outdated ?? [])
             if case .updateNode = request { handler.voters = certainVoters(ahead) }
-            if case .removeNode(let id, _) = request {
+            if case .removeNode(let id, _, _) = request {
                 handler.isTargetVoting = raft.membership.isVoter(Self.memberID(of: id))
             }
             do throws(SwarmError) {

@@ -43,9 +43,10 @@ extension WireWriter {
         case .updateConfig(let id, let version, let spec): try update(13, id, version, spec)
         case .removeConfig(let id): remove(14, id)
         case .updateNode(let id, let version, let spec): try update(15, id, version, spec)
-        case .removeNode(let id, let force):
+        case .removeNode(let id, let force, let isWiped):
             remove(16, id)
             flag(force)
+            if isWiped { flag(true) }
         case .joinSwarm(let join):
             byte(17)
             text(join.nodeID)
@@ -152,7 +153,9 @@ extension WireReader {
         case 13: return .updateConfig(id: try text(), version: try number(), try self.spec(ConfigSpec.self))
         case 14: return .removeConfig(id: try text())
         case 15: return .updateNode(id: try text(), version: try number(), try self.spec(NodeSpec.self))
-        case 16: return .removeNode(id: try text(), force: try flag())
+        case 16:
+            let (id, force) = (try text(), try flag())
+            return .removeNode(id: id, force: force, isWiped: remaining > 0 ? try flag() : false)
         case 17:
             let (nodeID, role, availability, address) = (try text(), try text(), try text(), try text())
             return .joinSwarm(

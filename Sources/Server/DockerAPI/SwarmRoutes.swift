@@ -72,8 +72,12 @@ extension EngineRoutes {
             // Here a shared name stays ambiguous: the user may well mean the node that has left.
             let nodes = try await managed().nodes
             let found = try Lookup.find(request.capture("id"), "node", in: nodes) { $0.description.hostname }
-            _ = try await node.submit(.removeNode(id: found.id, force: request.flag("force")), as: request.principal)
-            return Response(.ok)
+            let removal = ControlRequest.removeNode(
+                id: found.id, force: request.flag("force"), isWiped: request.flag("wiped"))
+            guard case .created(_, let warnings) = try await node.submit(removal, as: request.principal) else {
+                return Response(.ok)
+            }
+            return try Self.json(["Warnings": .strings(warnings)] as JSONValue)
         }
     }
 

@@ -9,6 +9,11 @@ enum GossipKeyRotation {
     /// Nodes that are no managers ask so often.
     static let pollInterval: Duration = .seconds(60)
 
+    /// The first step, ahead of its time. Nil during the last step, in which nodes may still seal with either key.
+    static func early(keys: [String], fresh: () -> String) -> [String]? {
+        keys.count > 2 ? nil : keys.prefix(1) + [fresh()]
+    }
+
     /// The next step's keys, newest first, or nil when it is not due; `changedAt` is when the last was taken.
     static func next(keys: [String], changedAt: Timestamp, at now: Timestamp, fresh: () -> String)
         -> [String]?

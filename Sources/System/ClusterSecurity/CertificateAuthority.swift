@@ -39,6 +39,12 @@ package struct CertificateAuthority: Sendable {
         return CertificateAuthority(root: root, crossSigned: nil, key: AuthorityKey(key))
     }
 
+    /// Whether ``create(at:)`` of any release has made the root, judged by its name and its backdated 20 years.
+    package static func hasCreated(_ root: X509Certificate) -> Bool {
+        let lead = root.notAfter - root.notBefore - rootValidity.components.seconds
+        return root.subject.commonNames == [commonName] && [3600, backdate.components.seconds].contains(lead)
+    }
+
     /// Reads back what ``certificatesPEM`` and ``keyPEM`` gave.
     package init(certificatesPEM: [UInt8], keyPEM: [UInt8]) throws(SwarmError) {
         let certificates = try PEMFile.certificates(certificatesPEM, in: "the CA certificate")

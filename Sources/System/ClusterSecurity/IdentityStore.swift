@@ -88,7 +88,7 @@ package struct IdentityStore: Sendable {
             throw SwarmError(.invalidArgument, "\(nodePath) holds no certificate")
         }
         let clusterID = try NodePrincipal(of: leaf).clusterID
-        let trust = try TrustBundle(roots: PEMFile.certificates(roots, in: rootsPath), clusterID: clusterID)
+        let trust = try TrustBundle(pem: roots, in: rootsPath, clusterID: clusterID)
         return try NodeIdentity(key: key, chain: chain, trust: trust, storageKeys: storageKeys)
     }
 

@@ -10,6 +10,8 @@ package struct TrustBundle: Sendable, Hashable {
 
     package private(set) var roots: [X509Certificate]
     package let clusterID: String
+    /// If set, only the first root vouches for any other node.
+    private var awaited: AwaitedNodes?
 
     package init(roots: [X509Certificate], clusterID: String) throws(SwarmError) {
         guard (1...Self.rootsMax).contains(roots.count) else {
@@ -23,11 +25,12 @@ package struct TrustBundle: Sendable, Hashable {
         (self.roots, self.clusterID) = (roots, clusterID)
     }
 
-    package init(pem: [UInt8], clusterID: String) throws(SwarmError) {
-        try self.init(roots: PEMFile.certificates(pem, in: "the trust bundle"), clusterID: clusterID)
+    package init(pem: [UInt8], in place: String = "the trust bundle", clusterID: String) throws(SwarmError) {
+        try self.init(roots: PEMFile.certificates(pem, in: place), clusterID: clusterID)
+        awaited = AwaitedNodes(pem: pem)
     }
 
-    package var pem: [UInt8] { roots.flatMap(\.pem) }
+    package var pem: [UInt8] { Array((awaited?.line ?? "").utf8) + roots.flatMap(\.pem) }
 
     /// During a rotation: both roots are believed.
     package func rotating(to root: X509Certificate) throws(SwarmError) -> TrustBundle {
@@ -52,8 +55,13 @@ package struct TrustBundle: Sendable, Hashable {
         } catch {
             throw explain(error, leaf: leaf, now: now)
         }
-        let principal = try NodePrincipal(of: leaf)
+        var principal = try NodePrincipal(of: leaf)
         guard principal.clusterID == clusterID else { throw foreign(leaf) }
+        if let awaited, !leaf.isSigned(by: roots[0]) {
+            guard let isManager = awaited.nodes[principal.nodeID] else { throw foreign(leaf) }
+            // A node that was demoted while it was away still has a manager's certificate.
+            if !isManager { principal.role = .worker }
+        }
         return principal
     }
 

@@ -114,6 +114,37 @@ knock() { # what a manager answers to whoever shows the certificate in a file
 grep -aq 'missed a rotation of the CA' <<<"$(knock "$CLUSTER_DIR/stolen.pem")" || fail "the stolen certificate: $(knock "$CLUSTER_DIR/stolen.pem")"
 grep -aq 'missed a rotation of the CA' <<<"$(knock "$identity")" && fail "node 4's own certificate is refused"
 
+# The removal of a lost manager replaces the root and the tokens, also in Docker's client, unless its machine was wiped.
+no_vote() { [ -z "$(docker node ls --filter "name=$1" --format '{{.ManagerStatus}}')" ]; }
+lose_manager() { # NODE
+  cluster ctl "$1" swarm join --token "$(docker swarm join-token -q manager)" --advertise-addr "198.18.0.1$1" 198.18.0.11:2377 >/dev/null
+  eventually 30 "node $1 to vote" votes "node$1"
+  cluster kill "$1"
+  eventually 30 "the demotion of node $1" docker node demote "node$1"
+  eventually 30 "node $1 to lose its vote" no_vote "node$1"
+}
+votes() { ! no_vote "$1"; }
+credentials() { root_of; docker swarm join-token -q manager; docker swarm join-token -q worker; }
+kept=$(credentials) token=$(docker swarm join-token -q manager)
+lose_manager 6
+is "the removal of a wiped manager" node6 "$(ctl node rm --force --wiped node6 2>&1)"
+is "the credentials after it" "$kept" "$(credentials)"
+cluster add 7
+lose_manager 7
+docker node rm --force node7 >/dev/null
+eventually 30 "the end of the rotation without node 7" is_over
+[ "$(root_of)" != "$current" ] || fail "the lost manager's root is still trusted"
+cluster add 8
+says 'remote CA does not match fingerprint' cluster ctl 8 swarm join --token "$token" 198.18.0.11:2377
+# An operator's own root stays.
+rotate -q --ca-cert "$CLUSTER_DIR/mine.pem" --ca-key "$CLUSTER_DIR/mine.key"
+token=$(docker swarm join-token -q manager)
+lose_manager 8
+ctl node rm --force node8 2>&1 | finds 'your own, so it was not replaced' || fail "no warning about the operator's root"
+is "the operator's root after the removal" "$(cat "$CLUSTER_DIR/mine.pem")" "$(root_of)"
+[ "$(docker swarm join-token -q manager)" != "$token" ] || fail "the lost manager's token is still valid"
+says 'node8 may have the key of your own root CA' ctl doctor
+
 # Nobody was refused.
 eventually 30 "4 steady tasks in the end" runs steady 4
 read -r made failed <"$CLUSTER_DIR/created"

@@ -43,10 +43,12 @@ package struct RestoredSwarm: Sendable {
         cluster.rootEpoch = max((cluster.rootEpoch ?? 0) + Self.epochMargin, milliseconds)
 
         (cluster.restoreID, cluster.restoredAt) = (String(manager.id.prefix(8)), now)
+        cluster.rootRotation?.isRestored = true
         cluster.takeover = isForced ? nil : .pending
         var actions: [StoreAction] = [.update(.cluster(cluster)), .create(.node(manager))]
         for var node in backup.nodes.sorted {
-            (node.spec.role, node.managerStatus) = ("worker", nil)
+            node.demote()
+            node.managerStatus = nil
             // An unknown node keeps its tasks and gets no new ones.
             if node.status.state != "down" {
                 (node.status.state, node.status.message) = ("unknown", "not seen since the swarm was restored")

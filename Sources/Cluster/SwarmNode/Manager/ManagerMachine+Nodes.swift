@@ -99,7 +99,7 @@ extension ManagerMachine {
                 wanted.spec.role = "worker"
             }
             if view.isForced, node.id != view.nodeID, node.spec.role == "manager" {
-                wanted.spec.role = "worker"
+                wanted.demote()
             }
             let isAbsent = liveness == .absent && excusedUntil == nil
             wanted.managerStatus = managerStatus(of: wanted, view, isDead: isDead || isOutdated || isAbsent)

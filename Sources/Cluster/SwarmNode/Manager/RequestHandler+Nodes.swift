@@ -5,7 +5,7 @@ import SwarmModel
 
 /// Nodes come, change their roles, and go.
 extension RequestHandler {
-    func removeNode(_ id: ObjectID, force: Bool) throws(SwarmError) -> Outcome {
+    func removeNode(_ id: ObjectID, force: Bool, isWiped: Bool) throws(SwarmError) -> Outcome {
         guard let node = store.nodes[id] else { throw notFound("node", id) }
         if node.spec.role == "manager" {
             let text =
@@ -31,11 +31,16 @@ extension RequestHandler {
             }
         }
         var actions: [StoreAction] = [.remove(.node, id)]
+        let losesKeys = node.isLostManager && !isWiped
         if var cluster = store.cluster {
             cluster.expel(id, at: time)
+            if losesKeys { cluster.lostKeys = LostKeys(node: node.displayName, after: cluster.lostKeys) }
             actions.append(.update(.cluster(cluster)))
         }
-        return Outcome(actions: actions, response: .done)
+        let warning =
+            "node \(node.displayName) was a manager and did not leave, so it may still have the swarm's keys. Its "
+            + "removal replaces both join tokens"
+        return Outcome(actions: actions, response: losesKeys ? .created(id, warnings: [warning]) : .done)
     }
 
     func joinSwarm(_ join: NodeJoin) throws(SwarmError) -> Outcome {

@@ -104,7 +104,7 @@ package struct RequestHandler {
         case .createSecret, .updateSecret, .removeSecret: return try secretRequest(request, using: &generator)
         case .createConfig, .updateConfig, .removeConfig: return try configRequest(request, using: &generator)
         case .updateNode(let id, let version, let spec): return try updateNode(id, version, spec)
-        case .removeNode(let id, let force): return try removeNode(id, force: force)
+        case .removeNode(let id, let force, let isWiped): return try removeNode(id, force: force, isWiped: isWiped)
         case .joinSwarm(let join): return try joinSwarm(join)
         case .attachment(let nodeID, let request): return try attachment(nodeID, request, using: &generator)
         case .resource(let request): return try request.outcome(in: store, using: &generator)
@@ -146,6 +146,12 @@ package struct RequestHandler {
         try LogDriverCheck.checkDefault(of: spec, replacing: cluster.spec)
         let asked = spec.caConfig ?? CAConfig()
         if let change = rotation.root {
+            // After a lost manager, the tokens name the successor that this change gives up.
+            if cluster.lostKeys != nil, let fresh = freshTokens, let successor = cluster.rootRotation?.certificate,
+                successor != change.rotation?.certificate
+            {
+                cluster.joinTokens = fresh
+            }
             cluster.change(root: change)
         } else if asked.asksForAnotherRoot(after: cluster.lastForcedRotation ?? 0) {
             throw SwarmError(.internal, "failed to rotate the CA: the manager generated no new CA; try again")
@@ -184,8 +190,7 @@ package struct RequestHandler {
         return parts.joined(separator: "-")
     }
 
-    private func updateNode(_ id: ObjectID, _ version: UInt64, _ spec: NodeSpec) throws(SwarmError) -> Outcome
-    {
+    private func updateNode(_ id: ObjectID, _ version: UInt64, _ spec: NodeSpec) throws(SwarmError) -> Outcome {
         guard var node = store.nodes[id] else { throw notFound("node", id) }
         // A node reports on itself at any time, as just after it has joined. Only another edit is a conflict.
         if !store.hasSameSpec(node, asVersion: version) { try requireVersion(version, node.version) }
@@ -202,6 +207,7 @@ package struct RequestHandler {
                 "attempting to demote the last manager of the swarm: promote another node first")
         }
         try checkRoleChange(of: node, to: spec.role, managers)
+        if spec.role == "worker" { node.demote() }
         node.spec = spec
         return Outcome(actions: [.update(.node(node))], response: .done)
     }
@@ -231,8 +237,7 @@ package struct RequestHandler {
         if spec.ingress == true, spec.attachable == true {
             throw Self.rpc(.invalidArgument, "ingress network cannot be attachable")
         }
-        if spec.ingress == true, let present = store.networks.sorted.first(where: { $0.spec.ingress == true })
-        {
+        if spec.ingress == true, let present = store.networks.sorted.first(where: { $0.spec.ingress == true }) {
             throw Self.rpc(.conflict, "ingress network (\(present.id)) is already present")
         }
         try spec.validateOptions()

@@ -53,6 +53,23 @@ package struct RootRotationKeeper: Sendable {
     }
 }
 
+extension ObjectStore {
+    /// The swarm with a changed list of the nodes that its rotation waits for; nil if the stored list is right.
+    ///
+    /// The list begins once only absent nodes are left. From then on, the old root's key lets nobody else in.
+    package var clusterAwaitingAbsentNodes: Cluster? {
+        guard var cluster, let rotation = cluster.rootRotation else { return nil }
+        let behind = nodes.sorted.filter { !$0.description.tlsInfo.hasIssuer(of: cluster.tlsInfo) }
+        let awaited = AwaitedNodes(Dictionary(uniqueKeysWithValues: behind.map { ($0.id, $0.spec.role == "manager") }))
+        guard !behind.isEmpty, awaited != rotation.awaited,
+            rotation.awaited != nil || behind.allSatisfy({ $0.status.state != "ready" })
+        else { return nil }
+        cluster.rootRotation?.awaited = awaited
+        cluster.rootEpoch = (cluster.rootEpoch ?? 0) + 1
+        return cluster
+    }
+}
+
 extension TLSInfo {
     package func hasIssuer(of other: TLSInfo) -> Bool {
         certIssuerSubject == other.certIssuerSubject && certIssuerPublicKey == other.certIssuerPublicKey
@@ -68,7 +85,9 @@ extension CAConfig {
 
 extension Cluster {
     /// PEM of all that nodes are to believe, first the root that certificates are issued from.
-    package var believedRoots: String { (rootRotation?.certificate ?? "") + (rootCertificates ?? "") }
+    package var believedRoots: String {
+        (rootRotation?.awaited?.line ?? "") + (rootRotation?.certificate ?? "") + (rootCertificates ?? "")
+    }
 
     /// What every node is to show.
     package var wantedTLSInfo: TLSInfo {
@@ -95,6 +114,7 @@ extension Cluster {
             return authority
         }
         cluster.joinTokens = joinTokens
+        if let lost = lostKeys?.issuerKey, lost != tlsInfo.certIssuerPublicKey { cluster.lostKeys = nil }
         var shown = tlsInfo
         shown.trustRoot = rotation.certificate
         cluster.change(root: RootChange(rotation: nil, tlsInfo: shown))

@@ -39,7 +39,7 @@ struct RehearsedSwarm {
         }
         let outcome: RequestHandler.Outcome = try handler.handle(request, using: &generator)
         commit(outcome.actions, isRequested: true)
-        if case .removeNode(let id, _) = request { commit(AssumedNodes.expiredLeases(on: id, in: store, at: time)) }
+        if case .removeNode(let id, _, _) = request { commit(AssumedNodes.expiredLeases(on: id, in: store, at: time)) }
         // The leader plans between two requests too: it frees what the first has given up, and places its tasks.
         while plan(), !hasPlannedTasks {}
         guard case .created(_, let warnings) = outcome.response else { return [] }

@@ -30,7 +30,7 @@ enum ChangedFields {
         [
             ("JoinTokens.Worker", old.joinTokens?.worker != new.joinTokens?.worker),
             ("JoinTokens.Manager", old.joinTokens?.manager != new.joinTokens?.manager),
-            ("UnlockKey", old.unlockKey != new.unlockKey), ("RootCA", old.rootRotation != new.rootRotation),
+            ("UnlockKey", old.unlockKey != new.unlockKey), ("RootCA", old.rootRotation?.key != new.rootRotation?.key),
         ].filter(\.1).map(\.0)
     }
 

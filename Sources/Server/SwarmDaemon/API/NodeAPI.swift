@@ -49,6 +49,8 @@ struct NodeAPI: ControlPlane {
             return .done
         case .updateSwarm(let version, let spec, let rotation):
             return try await node.settings.update(version: version, spec, rotation, as: principal)
+        case .removeNode(let id, let force, let isWiped):
+            return try await removeNode(id, force: force, isWiped: isWiped, as: principal)
         default:
             var warnings: [String] = try await review(request)
             let response = try await write(request, as: principal)
@@ -78,7 +80,7 @@ struct NodeAPI: ControlPlane {
         return warnings
     }
 
-    private func write(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+    func write(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
         for feature in node.features {
             if let response = try await feature.submit(request, as: principal) { return response }
         }

@@ -24,12 +24,13 @@ final class RootRotator {
     private let driver: NodeDriver
     private let certificates: Certificates
     private var keeper = RootRotationKeeper()
+    private var formerManagers = FormerManagers()
 
     init(_ context: NodeContext, _ driver: NodeDriver, _ certificates: Certificates) {
         (self.context, self.driver, self.certificates) = (context, driver, certificates)
     }
 
-    func reset() { keeper = RootRotationKeeper() }
+    func reset() { (keeper, formerManagers) = (RootRotationKeeper(), FormerManagers()) }
 
     func check() {
         guard let machine = driver.machine, machine.isManager, let cluster = machine.store.cluster else { return }
@@ -37,14 +38,42 @@ final class RootRotator {
             context.logger.error("failed to update the trusted root CAs", metadata: ["error": "\(error)"])
         }
         guard machine.isLeader else { return reset() }
+        if replaceLostKeys(in: machine.store) { return }
+        write(formerManagers.step(machine.store, at: context.clock.now()))
+        if let awaiting = machine.store.clusterAwaitingAbsentNodes { write([.update(.cluster(awaiting))]) }
         let step = keeper.step(machine.store, self: machine.nodeID, at: context.clock.now())
         if step.isComplete { finish(cluster) }
         if !step.told.isEmpty { notify(step.told, among: machine.knownPeers) }
     }
 
+    /// Returns whether that was due.
+    private func replaceLostKeys(in store: ObjectStore) -> Bool {
+        do throws(SwarmError) {
+            let actions = try KeyReplacement.actions(in: store, at: context.clock.timestamp())
+            guard !actions.isEmpty else { return false }
+            context.logger.notice("replacing the join tokens and the keys that a removed manager had")
+            write(actions)
+        } catch {
+            context.logger.error("failed to replace the keys of a removed manager", metadata: ["error": "\(error)"])
+        }
+        return true
+    }
+
+    /// The store refuses a write whose object has changed meanwhile. The next check then decides again.
+    private func write(_ actions: [StoreAction]) {
+        guard !actions.isEmpty else { return }
+        Task { _ = try? await driver.write { .bootstrap(ticket: $0, actions) } }
+    }
+
     private func finish(_ cluster: Cluster) {
-        guard let root = cluster.rootRotation?.certificate, let tokens = try? JoinTokens(generatedFor: root) else {
+        guard let root = cluster.rootRotation?.certificate, var tokens = try? JoinTokens(generatedFor: root) else {
             return
+        }
+        // Tokens that name the new root were made for it.
+        if let current = cluster.joinTokens,
+            (try? JoinToken(current.worker).digest) == (try? JoinToken(tokens.worker).digest)
+        {
+            tokens = current
         }
         let rotated = cluster.rotated(joinTokens: tokens)
         Task {

@@ -34,6 +34,7 @@ enum DaemonFeatures {
         LogSearchFeature.self,
         SignInFeature.self,
         ExpiryFeature.self,
+        CredentialsFeature.self,
         DoctorFeature.self,
         DataPathFeature.self,
         HostPortsFeature.self,

@@ -14,8 +14,9 @@ final class NodeAnnouncer {
 
     private struct Content: Equatable {
         var address: String
-        /// Of the node's certificate and its roots.
-        var serials: [[UInt8]]
+        /// Of the node's certificate.
+        var serial: [UInt8]
+        var trust: TrustBundle
         var volumePlugins: [String]
         var isRuntimeResponsive: Bool
         var runtimeFault: String?
@@ -46,7 +47,7 @@ final class NodeAnnouncer {
         let identity = session.identity
         let content = Content(
             address: session.record.advertiseAddress,
-            serials: ([identity.certificate] + identity.trust.roots).map(\.serial), volumePlugins: volumePlugins,
+            serial: identity.certificate.serial, trust: identity.trust, volumePlugins: volumePlugins,
             isRuntimeResponsive: isRuntimeResponsive, runtimeFault: runtimeFault,
             devices: context.runtime.deviceInventory.devices, pressures: pressures, publishAddresses: publishAddresses,
             heldUserChains: heldUserChains)

@@ -118,7 +118,11 @@ enum NodeVerbs {
     static let remove = Command(
         "rm", "Remove one or more nodes from the swarm", usage: "[OPTIONS] NODE [NODE...]",
         arguments: .atLeast(1),
-        flags: [Flag("force", short: "f", .bool, "Force remove a node from the swarm"), Rehearsal.dryRunFlag]
+        flags: [
+            Flag("force", short: "f", .bool, "Force remove a node from the swarm"),
+            Flag("wiped", .bool, "Keep the root CA and the join tokens, because a lost manager's disk is erased"),
+            Rehearsal.dryRunFlag,
+        ]
     ) { invocation in
         if invocation.isOn("dry-run") {
             var steps: [RehearsalRequest.Step] = []
@@ -130,8 +134,9 @@ enum NodeVerbs {
         }
         try await forEachArgument(invocation) { argument in
             let risks = await invocation.client.dataRisks(ofNode: argument, isRemoval: true)
-            try await invocation.client.removeNode(argument, force: invocation.isOn("force"))
-            VolumeDataVerbs.warn(risks, invocation)
+            let warnings = try await invocation.client.removeNode(
+                argument, force: invocation.isOn("force"), isWiped: invocation.isOn("wiped"))
+            VolumeDataVerbs.warn(risks + warnings, invocation)
             return argument
         }
     }.aliased("remove")
