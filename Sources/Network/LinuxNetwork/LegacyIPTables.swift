@@ -9,16 +9,16 @@ import SwarmCore
 /// Everything here runs in the host's network namespace.
 struct LegacyIPTables: Sendable {
     static let ipv4: LegacyIPTables = LegacyIPTables(
-        program: "iptables", tableList: "ip_tables_names", domain: AF_INET, level: IPPROTO_IP, verdictOffset: 144)
+        program: "iptables", tableList: "ip_tables_names", domain: AF_INET, level: IPPROTO_IP, entrySize: 112)
     static let ipv6: LegacyIPTables = LegacyIPTables(
-        program: "ip6tables", tableList: "ip6_tables_names", domain: AF_INET6, level: IPPROTO_IPV6, verdictOffset: 200)
+        program: "ip6tables", tableList: "ip6_tables_names", domain: AF_INET6, level: IPPROTO_IPV6, entrySize: 168)
 
     let program: String
     let tableList: String
     let domain: Int32
     let level: Int
-    /// Where a policy's entry has its verdict.
-    let verdictOffset: Int
+    /// The size of a rule's header, `struct ipt_entry` or `struct ip6t_entry`.
+    let entrySize: Int
 
     /// `IPT_SO_GET_INFO` and `IPT_SO_GET_ENTRIES`.
     private static let (getInfo, getEntries): (Int32, Int32) = (64, 65)
@@ -28,7 +28,7 @@ struct LegacyIPTables: Sendable {
         (Sysctl.readFile("/proc/thread-self/net/" + tableList) ?? "").split(separator: "\n").contains("filter")
     }
 
-    /// Changes whenever the filter table's size or the policy of `FORWARD` does. Nil if the host has no such table.
+    /// Changes whenever a rule or a policy of the filter table does. Nil if the host has no such table.
     ///
     /// This is polled, so it does not run iptables, whose lock would make other programs' calls fail.
     func fingerprint() -> [UInt8]? {
@@ -45,9 +45,17 @@ struct LegacyIPTables: Sendable {
         let info: ArraySlice<UInt8> = query(Self.getInfo, Array("filter".utf8), size: 84)
         // struct ipt_get_entries: name[32], size, padding, entries.
         let size: Int = 40 + Int(info.hostInteger(at: 80))
-        let entries: ArraySlice<UInt8> = query(Self.getEntries, Array(info.prefix(32) + info.suffix(4)), size: size)
-        let verdict: ArraySlice<UInt8> = entries.dropFirst(40 + Int(info.hostInteger(at: 64)) + verdictOffset).prefix(4)
-        return Array(info + verdict)
+        var entries = query(Self.getEntries, Array(info.prefix(32) + info.suffix(4)), size: size).dropFirst(40)
+        var hasher = Hasher()
+        // A header ends with its counters, which change with every packet. The rule's length is 22 or 26 bytes before.
+        let lengthOffset = entrySize - (domain == AF_INET ? 22 : 26)
+        while case let length = Int(entries.hostInteger(at: lengthOffset, length: 2)), length >= entrySize {
+            for part in [entries.prefix(entrySize - 16), entries.prefix(length).dropFirst(entrySize)] {
+                unsafe part.withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+            }
+            entries = entries.dropFirst(length)
+        }
+        return Array(info) + String(hasher.finalize()).utf8
     }
 
     func forwardChain() throws(SwarmError) -> ForwardChain {

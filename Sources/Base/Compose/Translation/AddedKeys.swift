@@ -49,18 +49,17 @@ struct AddedKeys {
 
     private mutating func readAddresses() {
         var items: [(item: PortAddress, value: Value)] = []
-        for port in service["ports"]?.list ?? [] {
-            guard let value = port["host_ip"], let host = value.string, !["", "0.0.0.0", "::"].contains(host) else {
-                continue
-            }
-            let published: Int128 = port["published"]?.integer ?? 0
-            let number: String = published == 0 ? ":\(port["target"]?.integer ?? 0)" : "\(published)"
-            let transport: String = port["protocol"]?.string.flatMap { $0.isEmpty ? nil : $0.lowercased() } ?? "tcp"
+        let ports = service["ports"]?.list ?? []
+        let onIPv6 = Set(ports.filter { ["", "::", "[::]"].contains($0["host_ip"]?.string ?? "") }.map(Self.name))
+        for port in ports {
+            guard let value = port["host_ip"], let host = value.string, !["", "::"].contains(host) else { continue }
+            let name = Self.name(of: port)
+            if host == "0.0.0.0", onIPv6.contains(name) || !isIPv4Only(name) { continue }
             let bracketed: String = host.contains(":") && !host.hasPrefix("[") ? "[\(host)]" : host
             if spec.attachments.contains(where: { $0.target == "host" }) {
                 let remedy: String = "bind the server itself to \(host), and remove the port"
                 return ignore(value, "ports", "the service is on the host's network, so \(remedy)", harm: .unprotected)
-            } else if let item = PortAddress("\(bracketed):\(number)/\(transport)") {
+            } else if let item = PortAddress("\(bracketed):\(name)") {
                 items.append((item, value))
             } else {
                 ignore(
@@ -84,6 +83,23 @@ struct AddedKeys {
         }
         let own: [PortAddress] = spec.options.portAddresses
         for run in runs where !own.contains(run.item) { add(.address(run.item), run.value, "ports") }
+    }
+
+    /// Such as `53/udp`, or `:80/tcp` for the port that the swarm chooses for the target 80.
+    private static func name(of port: Value) -> String {
+        let published: Int128 = port["published"]?.integer ?? 0
+        let number: String = published == 0 ? ":\(port["target"]?.integer ?? 0)" : "\(published)"
+        return number + "/" + (port["protocol"]?.string.flatMap { $0.isEmpty ? nil : $0.lowercased() } ?? "tcp")
+    }
+
+    /// Whether `0.0.0.0` closes the port for IPv6. It must not take the place of a stricter option.
+    private func isIPv4Only(_ name: String) -> Bool {
+        guard !spec.attachments.contains(where: { $0.target == "host" }), spec.options.publishAddress.isEmpty,
+            let item = PortAddress("0.0.0.0:" + name)
+        else { return false }
+        return !spec.options.portAddresses.contains {
+            $0.transport == item.transport && $0.isTarget == item.isTarget && $0.numbers.overlaps(item.numbers)
+        }
     }
 
     private mutating func readSecurityOptions() {

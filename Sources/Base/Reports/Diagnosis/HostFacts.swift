@@ -56,6 +56,9 @@ package struct HostFacts: Sendable {
     package var openDescriptors = 0
     package var trackedConnections: (count: Int, limit: Int)?
     package var firewalls: [Firewall] = []
+    /// The tables that filter only IPv6.
+    package var ipv6Firewalls: [Firewall] = []
+    package var ipv6Addresses: [(interface: String, address: IPv6Address)] = []
     /// Why some firewall rules could not be read.
     package var firewallErrors: [String] = []
     /// Sockets of other processes on the ports that the daemon needs.

@@ -19,7 +19,7 @@ struct UserChainKeeper {
     private var hold: UserChainHold
     /// Empty until the start.
     private var tables: [FilterTable] = []
-    private var fingerprints: [FilterTable: [UInt8]] = [:]
+    private(set) var fingerprints: [FilterTable: [UInt8]] = [:]
     private var dueTimes: [FilterTable: ContinuousClock.Instant] = [:]
     private var loggedFailures: [FilterTable: String] = [:]
 

@@ -11,7 +11,12 @@ package enum UserChainMigration {
         func exists(_ name: String) -> Bool { unsafe access(dataDirectory + "/" + name, F_OK) == 0 }
         let name = "docker-user-held"
         guard exists("."), !exists(name) else { return }
-        let held = ["format-version", "swarm", "containers"].contains(where: exists) ? FilterTable.allCases : []
+        let held = isUsed(dataDirectory) ? FilterTable.allCases : []
         try ProtectedFile.replace(dataDirectory + "/" + name, with: held.flatMap { ($0.rawValue + "\n").utf8 })
+    }
+
+    /// Whether a daemon has run on the directory.
+    static func isUsed(_ dataDirectory: String) -> Bool {
+        ["format-version", "swarm", "containers"].contains { unsafe access(dataDirectory + "/" + $0, F_OK) == 0 }
     }
 }

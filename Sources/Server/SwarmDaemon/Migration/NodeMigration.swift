@@ -22,6 +22,7 @@ struct NodeMigration {
         self.logger = logger
         steps = [
             Step(name: "held DOCKER-USER tables") { try UserChainMigration.recordHeldTables(in: dataDirectory) },
+            Step(name: "held firewall") { try FirewallHold(dataDirectory: dataDirectory).record() },
             Step(name: "container logs") { try containers.moveLogs() },
         ]
     }

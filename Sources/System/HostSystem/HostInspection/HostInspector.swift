@@ -79,24 +79,8 @@ package enum HostInspector {
 
     /// Blocks while it runs `nft` and `iptables-save`.
     package static func addFirewalls(to host: inout HostFacts) {
-        func iptables(_ command: String) -> Firewall? {
-            let listing = output(of: command + "-save", "-t", "filter")
-            return listing.flatMap { IPTablesListing.parse($0, command: command) }
-        }
-        // Listing the legacy table would create it.
-        if SystemFile.text("/proc/thread-self/net/ip_tables_names").contains("filter") {
-            if let legacy = iptables("iptables-legacy") ?? iptables("iptables") {
-                host.firewalls.append(legacy)
-            } else {
-                host.firewallErrors.append("iptables-legacy-save failed or is not installed")
-            }
-        }
-        let saved = output(of: "iptables-nft-save", "-t", "filter")
-        if saved == nil, Program.find("iptables-nft-save") != nil {
-            host.firewallErrors.append("iptables-nft-save failed or timed out")
-        }
-        let translated = saved.flatMap { IPTablesListing.parse($0, command: "iptables-nft") }
-        if let translated { host.firewalls.append(translated) }
+        let translated = addIPTables("iptables", tableList: "ip_tables_names", to: \.firewalls, of: &host)
+        let translated6 = addIPTables("ip6tables", tableList: "ip6_tables_names", to: \.ipv6Firewalls, of: &host)
         guard Program.find("nft") != nil else { return host.firewallErrors.append("nft is not installed") }
         guard let tables = output(of: "nft", "--json", "list", "tables").flatMap(NFTablesListing.init)?.tables else {
             return host.firewallErrors.append("`nft list tables` failed")
@@ -108,11 +92,35 @@ package enum HostInspector {
                 continue
             }
             // nft shows the extensions of iptables without their arguments, so those chains are taken from iptables.
-            let isShared = family == "ip" && name == "filter"
-            if let firewall = listing.firewall {
-                host.firewalls.append(isShared ? firewall.withoutBaseChains(of: translated) : firewall)
+            let shared = name == "filter" ? ["ip": translated, "ip6": translated6][family] ?? nil : nil
+            guard let firewall = listing.firewall?.withoutBaseChains(of: shared) else { continue }
+            host[keyPath: family == "ip6" ? \HostFacts.ipv6Firewalls : \.firewalls].append(firewall)
+        }
+    }
+
+    /// - Returns: the table of the program's nftables variant.
+    private static func addIPTables(
+        _ program: String, tableList: String, to list: WritableKeyPath<HostFacts, [Firewall]>, of host: inout HostFacts
+    ) -> Firewall? {
+        func parse(_ listing: String?, _ command: String) -> Firewall? {
+            listing.flatMap { IPTablesListing.parse($0, command: command) { output(of: "ipset", "save", $0) } }
+        }
+        func iptables(_ command: String) -> Firewall? { parse(output(of: command + "-save", "-t", "filter"), command) }
+        // Listing the legacy table would create it.
+        if SystemFile.text("/proc/thread-self/net/" + tableList).contains("filter") {
+            if let legacy = iptables(program + "-legacy") ?? iptables(program) {
+                host[keyPath: list].append(legacy)
+            } else {
+                host.firewallErrors.append("\(program)-legacy-save failed or is not installed")
             }
         }
+        let saved = output(of: program + "-nft-save", "-t", "filter")
+        if saved == nil, Program.find(program + "-nft-save") != nil {
+            host.firewallErrors.append("\(program)-nft-save failed or timed out")
+        }
+        let translated = parse(saved, program + "-nft")
+        if let translated { host[keyPath: list].append(translated) }
+        return translated
     }
 
     /// Returns nil if the program is not installed, fails, takes too long or prints too much.
@@ -148,7 +156,7 @@ package enum HostInspector {
         return holders + sockets.values.map { PortHolder(port: $0, process: nil) }
     }
 
-    private static func addresses() -> [HostFacts.InterfaceSubnet] {
+    static func addresses() -> [HostFacts.InterfaceSubnet] {
         var first: UnsafeMutablePointer<ifaddrs>? = nil
         guard unsafe getifaddrs(&first) == 0 else { return [] }
         defer { unsafe freeifaddrs(first) }

@@ -1,6 +1,6 @@
 import SwarmCore
 
-/// The first packet of an IPv4 connection.
+/// The first packet of a connection.
 struct Packet {
     var port: HostPort
     /// Nil for an unknown sender.
@@ -12,50 +12,72 @@ struct Packet {
     var state = "new"
     /// Whether destination NAT has been applied to it.
     var isTranslated = false
+    var isIPv6 = false
+    /// The route type of its destination, such as `local`. Nil if that is unknown.
+    var destinationType: String?
 }
 
-/// One table of iptables or nftables, reduced to what decides about new IPv4 connections.
+/// One table of iptables or nftables, reduced to what decides about new connections.
 package struct Firewall: Sendable {
     enum Tool: Sendable, Equatable {
         case iptables(command: String)
         case nftables(family: String, table: String)
     }
     enum Hook: String, Sendable { case input, forward, output }
-    enum Verdict: Sendable {
+    enum Verdict: Sendable, Equatable {
         case accept, drop, `return`
         case jump(String)
         case goto(String)
+
+        var target: String? {
+            switch self {
+            case .jump(let name), .goto(let name): name
+            case .accept, .drop, .return: nil
+            }
+        }
     }
+    enum Field: Sendable, CaseIterable { case source, destination, sourcePort }
     enum Match: Sendable {
         case transport(Set<String>)
         case port([ClosedRange<UInt16>])
-        case source([IPv4Subnet])
+        /// Addresses are those of the family that the table or another condition of the rule requires.
+        case numbers(Field, NumberSet)
+        case family(isIPv6: Bool)
+        case destinationType(Set<String>)
         /// Names of interfaces, in which a final `*` stands for any suffix.
         case input([String])
         case output([String])
         /// Connection tracking states and statuses, in lower case.
         case state(Set<String>)
         case constant(Bool)
-        /// A condition that is not evaluated, such as a rate limit.
+        /// A limit on the rate or the number of connections.
+        case rate
+        /// A condition that is not evaluated, such as a packet's mark.
         case unknown
         indirect case not(Match)
+
+        static func sourcePort(_ ranges: [ClosedRange<UInt16>]) -> Match {
+            .numbers(.sourcePort, NumberSet(ranges.map { UInt128($0.lowerBound)..<UInt128($0.upperBound) + 1 }))
+        }
 
         /// Nil if the packet may or may not match.
         func matches(_ packet: Packet) -> Bool? {
             switch self {
             case .transport(let names): names.contains(packet.port.transport)
             case .port(let ranges): ranges.contains { $0.contains(packet.port.number) }
-            case .source(let subnets): packet.source.map { source in subnets.contains { $0.contains(source) } }
+            case .numbers(.source, let set): packet.source.map { set.contains(UInt128($0.value)) }
+            case .family(let isIPv6): packet.isIPv6 == isIPv6
+            case .destinationType(let types): packet.destinationType.map(types.contains)
             case .input(let patterns): packet.input.map { name in patterns.contains { Self.isInterface(name, $0) } }
             case .output(let patterns): packet.output.map { name in patterns.contains { Self.isInterface(name, $0) } }
             case .state(let states): states.contains(packet.state) || packet.isTranslated && states.contains("dnat")
             case .constant(let value): value
-            case .unknown: nil
+            case .numbers, .rate, .unknown: nil
             case .not(let match): match.matches(packet).map { !$0 }
             }
         }
 
-        private static func isInterface(_ name: String, _ pattern: String) -> Bool {
+        static func isInterface(_ name: String, _ pattern: String) -> Bool {
             pattern.hasSuffix("*") ? name.hasPrefix(pattern.dropLast()) : name == pattern
         }
     }
@@ -76,14 +98,27 @@ package struct Firewall: Sendable {
         var mayReturn = false
     }
     /// The kernel's own limit for nested jumps.
-    private static let maximumDepth = 16
+    static let maximumDepth = 16
 
     var tool: Tool
     var chains: [String: Chain] = [:]
+    /// Whether it has sets whose elements change without a notification.
+    package var hasVolatileSets = false
+
+    func filters(ipv6: Bool) -> Bool {
+        switch tool {
+        case .iptables(let command): command.hasPrefix("ip6") == ipv6
+        case .nftables(let family, _): family == "inet" || (family == "ip6") == ipv6
+        }
+    }
+
+    /// Listings give a protocol's number where the host has no name for it.
+    static func transport(named name: String) -> String { ["6": "tcp", "17": "udp", "132": "sctp"][name] ?? name }
 
     /// The table without the base chains that another listing of it already has.
     package func withoutBaseChains(of other: Firewall?) -> Firewall {
-        Firewall(tool: tool, chains: chains.filter { other?.chains[$0.key]?.hook == nil })
+        Firewall(
+            tool: tool, chains: chains.filter { other?.chains[$0.key]?.hook == nil }, hasVolatileSets: hasVolatileSets)
     }
 
     /// A base chain that is certain to drop the packet. A rule that cannot be evaluated counts in the packet's favour.
@@ -149,7 +184,7 @@ package struct Firewall: Sendable {
 
 /// The commands that change the table, by the tool that manages it.
 extension Firewall {
-    private var isUFW: Bool { chains["ufw-user-input"] != nil }
+    private var isUFW: Bool { chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil }
     private var isFirewalld: Bool { chains["filter_INPUT_ZONES"] != nil || chains["INPUT_ZONES"] != nil }
 
     package var name: String {
@@ -162,9 +197,13 @@ extension Firewall {
     }
 
     func commandToOpen(_ ports: [HostPort], in chain: String) -> String {
-        if isUFW { return ports.map { "ufw allow \($0)" }.joined(separator: " && ") }
+        commandToOpen(ports.map { (String($0.number), $0.transport) }, in: chain)
+    }
+
+    func commandToOpen(_ ports: [(number: String, transport: String)], in chain: String) -> String {
+        if isUFW { return ports.map { "ufw allow \($0.number)/\($0.transport)" }.joined(separator: " && ") }
         if isFirewalld {
-            let options = ports.map { "--add-port=\($0)" }.joined(separator: " ")
+            let options = ports.map { "--add-port=\($0.number)/\($0.transport)" }.joined(separator: " ")
             return "firewall-cmd --permanent \(options) && firewall-cmd --reload"
         }
         return ports.map { port in

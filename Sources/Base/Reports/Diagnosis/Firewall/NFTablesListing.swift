@@ -9,11 +9,11 @@ package struct NFTablesListing: Sendable {
         nftables = items
     }
 
-    /// The family and name of each table that can filter IPv4 packets of the host, except swarmd's own.
+    /// The family and name of each table that can filter IP packets of the host, except swarmd's own.
     package var tables: [(family: String, name: String)] {
         nftables.compactMap { item in
             guard let table = item["table"], let family = table["family"]?.text, let name = table["name"]?.text,
-                family == "ip" || family == "inet" && name != "swarmd",
+                ["ip", "ip6", "inet"].contains(family), name != "swarmd", !name.hasPrefix("swarmd_"),
                 table["flags"]?.items.contains(where: { $0.text == "dormant" }) != true
             else { return nil }
             return (family, name)
@@ -28,6 +28,10 @@ package struct NFTablesListing: Sendable {
         for item in nftables {
             if let set = item["set"] ?? item["map"], let name = set["name"]?.text {
                 sets["@" + name] = set["elem"]?.items ?? []
+                // Sets that rules fill have a size.
+                if set["size"] != nil || set["flags"]?.items.contains("timeout") == true {
+                    firewall.hasVolatileSets = true
+                }
             } else if let chain = item["chain"], let name = chain["name"]?.text {
                 firewall.chains[name] = Firewall.Chain(
                     hook: chain["hook"]?.text.flatMap { Firewall.Hook(rawValue: $0) },
@@ -40,26 +44,35 @@ package struct NFTablesListing: Sendable {
         return firewall
     }
 
-    /// One rule, or one for each entry of a verdict map.
+    /// One rule, or one for each entry of a verdict map or of a set of concatenations.
     private static func rules(_ statements: [JSONValue], _ sets: [String: [JSONValue]]) -> [Firewall.Rule] {
         func elements(_ value: JSONValue?) -> [JSONValue] {
             value?.text.flatMap { sets[$0] } ?? (value?["set"] ?? value)?.items ?? []
         }
-        var conditions: [Firewall.Match] = []
+        var alternatives: [[Firewall.Match]] = [[]]
+        func narrowed(by more: [[Firewall.Match]]) -> [[Firewall.Match]] {
+            alternatives.flatMap { conditions in more.map { conditions + $0 } }
+        }
         for statement in statements {
-            if let verdict = verdict(statement) { return [Firewall.Rule(matches: conditions, verdict: verdict)] }
+            if let verdict = verdict(statement) { return alternatives.map { .init(matches: $0, verdict: verdict) } }
             if let map = statement["vmap"] {
-                return elements(map["data"]).compactMap { entry in
+                return elements(map["data"]).flatMap { entry -> [Firewall.Rule] in
                     guard let key = entry.items.first, let verdict = entry.items.last.flatMap({ Self.verdict($0) })
-                    else { return nil }
-                    return Firewall.Rule(
-                        matches: conditions + matches(map["key"], elements(key), "=="), verdict: verdict)
+                    else { return [] }
+                    return narrowed(by: NFTablesMatch(map["key"], "==", elements(key)).alternatives).map {
+                        Firewall.Rule(matches: $0, verdict: verdict)
+                    }
                 }
             }
             if let match = statement["match"] {
-                conditions += matches(match["left"], elements(match["right"]), match["op"]?.text ?? "")
-            } else if !["counter", "log", "mangle"].contains(where: { statement[$0] != nil }) {
-                conditions.append(.unknown)
+                alternatives = narrowed(
+                    by: NFTablesMatch(match["left"], match["op"]?.text ?? "", elements(match["right"])).alternatives)
+            } else if ["limit", "meter", "ct count", "quota"].contains(where: { statement[$0] != nil })
+                || statement["set"]?["stmt"] != nil
+            {
+                alternatives = narrowed(by: [[.rate]])
+            } else if !["counter", "log", "mangle", "set"].contains(where: { statement[$0] != nil }) {
+                alternatives = narrowed(by: [[.unknown]])
             }
         }
         return []
@@ -71,49 +84,5 @@ package struct NFTablesListing: Sendable {
         if statement["return"] != nil { return .return }
         if let target = statement["jump"]?["target"]?.text { return .jump(target) }
         return statement["goto"]?["target"]?.text.map { .goto($0) }
-    }
-
-    private static func matches(_ left: JSONValue?, _ elements: [JSONValue], _ operation: String) -> [Firewall.Match] {
-        let header = left?["payload"]?["protocol"]?.text
-        let field = left?["payload"]?["field"] ?? left?["meta"]?["key"] ?? left?["ct"]?["key"]
-        let values = elements.map { $0["elem"]?["val"] ?? $0 }
-        let words = values.compactMap(\.text)
-        let match: Firewall.Match
-        switch field?.text {
-        case "l4proto": match = .transport(Set(words))
-        case "protocol" where header == "ip": match = .transport(Set(words))
-        case "nfproto": match = .constant(words.contains("ipv4"))
-        case "iif", "iifname": match = .input(words)
-        case "oif", "oifname": match = .output(words)
-        case "state", "status": match = .state(Set(words))
-        case "dport":
-            let ranges = values.compactMap(\.ports)
-            match = ranges.count == values.count ? .port(ranges) : .unknown
-        case "saddr" where header == "ip":
-            let subnets = values.compactMap(\.subnet)
-            match = subnets.count == values.count ? .source(subnets) : .unknown
-        default: match = .unknown
-        }
-        let compared: Firewall.Match =
-            operation == "!=" ? .not(match) : ["==", "in"].contains(operation) ? match : .unknown
-        // A field of a header also requires that the packet has that header.
-        guard let header, !["ip", "th", "ether"].contains(header) else { return [compared] }
-        return [.transport([header]), compared]
-    }
-}
-
-extension JSONValue {
-    /// The elements of an array; any other value stands for an array of itself.
-    fileprivate var items: [JSONValue] { if case .array(let items) = self { items } else { [self] } }
-
-    fileprivate var ports: ClosedRange<UInt16>? {
-        let bounds = (self["range"] ?? self).items.compactMap { $0.integer.flatMap { UInt16(exactly: $0) } }
-        guard let first = bounds.first, let last = bounds.last, first <= last else { return nil }
-        return first...last
-    }
-
-    fileprivate var subnet: IPv4Subnet? {
-        guard let address = (self["prefix"]?["addr"] ?? self).text else { return nil }
-        return IPv4Subnet("\(address)/\(self["prefix"]?["len"]?.integer ?? 32)")
     }
 }

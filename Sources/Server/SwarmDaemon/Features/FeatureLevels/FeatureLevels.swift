@@ -16,6 +16,11 @@ struct FeatureLevels: DaemonFeature {
 
     init(_ node: NodeParts) {}
 
+    /// Nil if no manager answers.
+    @NodeLoop static func level(_ view: NodeView) async -> FeatureLevel? {
+        view.isManager ? view.store.featureLevel : try? await view.managers.call(call, ())
+    }
+
     func addCalls(to calls: ClusterCallServer) {
         calls.on(Self.call) { _, caller throws(SwarmError) in caller.store.featureLevel }
     }

@@ -35,15 +35,11 @@ final class HostPortsFeature: DaemonFeature {
     /// Reports the rules in `DOCKER-USER` that are held back, and applies them once the swarm has the newest level.
     private func followHold(of kernel: KernelNetwork, _ api: NodeAPI) async {
         while await kernel.holdsUserChains, await api.node.context.clock.tick(every: Self.holdInterval) {
-            if await swarmLevel(api.view) == .newest { await kernel.releaseUserChains() }
+            if await FeatureLevels.level(api.view) == .newest { await kernel.releaseUserChains() }
             announcer.heldUserChains = await kernel.heldUserChains
             announcer.announce()
         }
         announcer.heldUserChains = await kernel.heldUserChains
-    }
-
-    private func swarmLevel(_ view: NodeView) async -> FeatureLevel? {
-        view.isManager ? view.store.featureLevel : try? await view.managers.call(FeatureLevels.call, ())
     }
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {
