@@ -90,6 +90,9 @@ package actor KernelNetwork {
     private var reportedRevision: FirewallRevision?
     /// Yields when ``firewallRevision`` has changed, at most once a second. It has one reader.
     package nonisolated let firewallEvents = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    var mirror = KernelMirror()
+    /// Yields after each change to the host's firewall. It has one reader.
+    package nonisolated let mirrorEvents = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     private var userChains: UserChainKeeper
     private var presence = AddressPresence()
     /// Yields, for each subnet to which a port is limited, whether the node has an address in it. It has one reader.
@@ -205,6 +208,7 @@ package actor KernelNetwork {
     /// Follows every IPv4 plan. Returns what was done.
     @discardableResult private func applyIPv6(_ desired: DesiredNetworking, _ report: inout NetworkReport) -> [String] {
         guard let socket = host?.netlink else { return [] }
+        defer { loadMirror() }
         return ipv6.apply(desired, &observed, ipv6Context(socket), nftables: &nftables, report: &report)
     }
 
@@ -233,9 +237,10 @@ package actor KernelNetwork {
             let id = socket.networkID
             let own = (id.map { networkHandles[$0] } ?? host)?.netlink.port ?? 0
             let links = portLinks
-            damage.read(socket, ownPort: own) { index in
+            let isFirewallChanged = damage.read(socket, ownPort: own) { index in
                 links.values.contains { $0.index == index && $0.networkID == id }
             }
+            if isFirewallChanged { noteFirewallChange() }
         }
         if damage.firewall { (firewallChanges, observed.statelessPort) = (firewallChanges + 1, nil) }
         return desired != nil && !damage.isEmpty
@@ -267,6 +272,9 @@ package actor KernelNetwork {
         guard let desired else { return ([], false) }
         let damage = self.damage
         if damage.hostRules { observed.hostRuleset = nil }
+        if damage.mirrorRules { mirror.suspect() }
+        // This comes before the ports are published again.
+        loadMirror()
         if damage.hostIPv6Rules { observed.ipv6.ruleset = nil }
         for id in damage.networkRules {
             observed.networks[id]?.balancer = nil
@@ -311,6 +319,7 @@ package actor KernelNetwork {
         let settings = (try? uplinkDevice().restoreSettings(of: names)) ?? []
         var repairs = settings.map { "enabled sysctl \($0)" } + userChains.update(isThorough: false)
         repairs += firewall.updateLegacy() + ipv6.firewall.updateLegacy()
+        if exchange(&mirror.legacyTables, with: userChains.fingerprints) != mirror.legacyTables { noteFirewallChange() }
         reportAddresses()
         log(repairs)
         return repairs
@@ -335,11 +344,13 @@ package actor KernelNetwork {
 
     /// Closes all handles. With `removeEverything` no namespace, link, route, rule or mount of ours is left.
     package func shutdown(removeEverything: Bool) {
+        mirror = KernelMirror()
         if removeEverything {
             try? observe()
             var report = carryOut(NetworkPlanner.plan(DesiredNetworking(), from: observed)).report
             applyIPv6(DesiredNetworking(), &report)
             _ = try? nftables.run(WholeTable.removal(of: HostRuleset.tableName), in: configuration.hostNamespace)
+            _ = try? nftables.run(WholeTable.removal(of: MirrorTable.tableName), in: configuration.hostNamespace)
             userChains.remove()
             for directory in ["/netns", "/networks", ""] {
                 removeDirectory(configuration.runDirectory + directory)

@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import Overlay
 
 /// The parts of the kernel's state that must be compared with the desired state again, because of its notifications.
 struct SuspectedDamage: Equatable {
@@ -8,6 +9,7 @@ struct SuspectedDamage: Equatable {
     /// swarmd's own table on the host.
     var hostRules: Bool = false
     var hostIPv6Rules: Bool = false
+    var mirrorRules = false
     /// Other programs' chains on the host.
     var firewall: Bool = false
     var networkLinks: Set<String> = []
@@ -19,7 +21,10 @@ struct SuspectedDamage: Equatable {
     ///   - socket: the socket whose waiting messages are read.
     ///   - ownPort: the netlink port that swarmd uses for changes in the socket's namespace.
     ///   - isContainerLink: whether a container that should have it is attached by the link with that index.
-    mutating func read(_ socket: EventSocket, ownPort: UInt32, isContainerLink: (Int32) -> Bool) {
+    /// - Returns: whether another program has changed the host's nftables, be it only a set's elements.
+    mutating func read(_ socket: EventSocket, ownPort: UInt32, isContainerLink: (Int32) -> Bool) -> Bool {
+        let isHostFirewall = socket.subject == .rules && socket.networkID == nil
+        var (isChanged, isMirror) = (false, false)
         var (isAffected, isOwnTable, isOwnIPv6Table): (Bool, Bool, Bool) = (false, false, false)
         let isComplete: Bool = socket.drain { message in
             switch (socket.subject, socket.networkID) {
@@ -30,7 +35,9 @@ struct SuspectedDamage: Equatable {
                 let kind: UInt32 = UInt32(message.type & 0xff)
                 guard kind != NFT_MSG_NEWGEN.rawValue else { return }
                 // Every other message names its table in the first attribute.
-                if message.body.dropFirst(4).attribute(1)?.cString == "swarmd" {
+                let table = message.body.dropFirst(4).attribute(1)?.cString
+                (isChanged, isMirror) = (true, isMirror || table == MirrorTable.name)
+                if table == "swarmd" {
                     if message.body.first == UInt8(AF_INET6) { isOwnIPv6Table = true } else { isOwnTable = true }
                 }
                 // Block lists change their elements all the time, and no chain with them.
@@ -40,13 +47,15 @@ struct SuspectedDamage: Equatable {
         }
         if isOwnTable || !isComplete, socket.subject == .rules, socket.networkID == nil { hostRules = true }
         if isOwnIPv6Table || !isComplete, socket.subject == .rules, socket.networkID == nil { hostIPv6Rules = true }
-        guard isAffected || !isComplete else { return }
+        if isMirror || !isComplete, isHostFirewall { mirrorRules = true }
+        guard isAffected || !isComplete else { return isHostFirewall && isChanged }
         switch (socket.subject, socket.networkID) {
         case (.links, nil): hostLinks = true
         case (.rules, nil): firewall = true
         case (.links, let id?): networkLinks.insert(id)
         case (.rules, let id?): networkRules.insert(id)
         }
+        return isHostFirewall
     }
 
     /// Each router advertisement renews addresses and routes, and each new link reports all its settings.

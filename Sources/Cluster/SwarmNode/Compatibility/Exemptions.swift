@@ -26,6 +26,7 @@ package struct Exemptions {
         return services.flatMap { changes(of: $0, beside: unchecked) }
             + MetadataExemptions(store).changes(for: principal)
             + (principal.stacks == nil ? store.nodes.sorted.compactMap(change) : [])
+            + HeldPorts.changes(of: services, on: store.nodes.sorted, withContainers: principal.stacks == nil)
     }
 
     /// Ends every exemption, also those that only a rollback would bring back. Each node ends its own.

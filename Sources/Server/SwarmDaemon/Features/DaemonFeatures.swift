@@ -38,6 +38,7 @@ enum DaemonFeatures {
         DoctorFeature.self,
         DataPathFeature.self,
         HostPortsFeature.self,
+        FirewallFeature.self,
         ExplainRoute.self,
         RehearsalRoutes.self,
         // Its map shows what the network policies refuse.

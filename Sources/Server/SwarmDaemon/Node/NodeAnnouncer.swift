@@ -24,11 +24,13 @@ final class NodeAnnouncer {
         var pressures: [NodePressure: String]
         var publishAddresses: [String: Bool]?
         var heldUserChains: [String]
+        var firewall: FirewallSummary?
     }
 
     var pressures: [NodePressure: String] = [:]
     var publishAddresses: [String: Bool]?
     var heldUserChains: [String] = []
+    var firewall: FirewallSummary?
     private let context: NodeContext
     private let driver: NodeDriver
     private var volumePlugins: [String] = []
@@ -50,7 +52,7 @@ final class NodeAnnouncer {
             serial: identity.certificate.serial, trust: identity.trust, volumePlugins: volumePlugins,
             isRuntimeResponsive: isRuntimeResponsive, runtimeFault: runtimeFault,
             devices: context.runtime.deviceInventory.devices, pressures: pressures, publishAddresses: publishAddresses,
-            heldUserChains: heldUserChains)
+            heldUserChains: heldUserChains, firewall: firewall)
         guard content != announced else { return }
         isAnnouncing = true
         var description = context.facts.description(identity.issuerInfo, volumePlugins: volumePlugins)
@@ -59,6 +61,7 @@ final class NodeAnnouncer {
         description.offer(content.devices)
         description.publishAddresses = publishAddresses
         description.heldUserChains = heldUserChains
+        description.firewall = firewall
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil
