@@ -1,10 +1,13 @@
-"""Measures the load balancer's packet paths with nginx and wrk, on a test bed of two nodes: `Scripts/bench balancer`.
+"""Measures the load balancer's packet paths with nginx and wrk, on a test bed of four nodes: `Scripts/bench balancer`.
 
 Every round measures each path with new and with kept connections, and the paths take turns. A ratio is the median
 of the rounds' ratios. Each path has a server port of its own, because two paths to one port would collide in
 conntrack. The servers run on the first core and wrk on the last. haproxy may use either.
 
 The baseline "one DNAT" is the least that a netfilter balancer can do: see one-dnat.sh.
+
+Nodes 3 and 4 differ only in the firewall of node 3, and their client has a public address. That firewall has only input
+rules, which the measured packets do not pass, so the ratio is the cost of swarmd's check alone.
 """
 
 import argparse
@@ -37,7 +40,17 @@ RATIOS: list[tuple[str, str, str, tuple[float | None, float | None]]] = [
     ("  against one DNAT over VXLAN", "remote", "dnat-vxlan", (None, None)),
     ("one DNAT against a server on the host", "dnat", "host", (None, None)),
     ("one DNAT over VXLAN against a server on the host", "dnat-vxlan", "host", (None, None)),
+    ("port that the firewall opens, against a node without a firewall", "allowed", "no-firewall", (0.98, None)),
+    ("port that the firewall opens to 100 sources, against the same", "listed", "no-firewall", (0.98, None)),
 ]
+FIREWALL: str = f"""table inet filter {{
+  chain input {{
+    type filter hook input priority 0; policy drop
+    iif lo accept; ct state established,related accept; ip saddr 198.18.0.0/24 accept
+    tcp dport {{ 8110, {", ".join(str(port) for port in range(1000, 1200, 10))} }} accept
+    tcp dport 8111 ip saddr {{ {", ".join(f"203.0.113.{host}" for host in range(2, 202, 2))} }} accept
+  }}
+}}"""
 # Closed connections leave the tables after a second, so that no round meets those of the round before.
 SETTINGS: str = (
     "cd /proc/sys/net; echo 10240 65535 >ipv4/ip_local_port_range; echo 1 >netfilter/nf_conntrack_tcp_timeout_time_wait"
@@ -72,7 +85,7 @@ class Bed:
         self.servers: list[subprocess.Popen[bytes]] = []
 
     def start(self) -> dict[str, Route]:
-        run(CLUSTER, "up", "2", "--managers", "1")
+        run(CLUSTER, "up", "4", "--managers", "1")
         ctl("network", "create", "--driver", "overlay", "bench")
         for name, ports in (("web", ["-p", "8101:8101", "-p", "8102:8102"]), ("asker", [])):
             ctl(
@@ -83,9 +96,6 @@ class Bed:
         host, client = [CLUSTER, "run", "1"], [CLUSTER, "client"]
         for enter in (web, asker, host, client, [CLUSTER, "run", "2"]):
             run(*enter, "sh", "-c", SETTINGS)
-        for pid in run("pgrep", "-f", f"swarmd .*{os.environ['CLUSTER_DIR']}/").split():
-            for namespace in Path(f"/proc/{pid}/root/run/swarmd/network/networks").glob("*"):
-                run("nsenter", f"--net={namespace}", "sh", "-c", SETTINGS)
         self.nginx("task", web, [8101, 8102, 8103, 8104])
         self.nginx("host", host, [8105, 8107])
         configuration = self.directory / "haproxy.cfg"
@@ -103,14 +113,41 @@ class Bed:
             "haproxy": Route(client, NODE1, 8106),
             "remote": Route(client, NODE2, 8102),
             **self.start_baseline(client),
+            **self.start_firewall(client),
         }
+        for pid in run("pgrep", "-f", f"swarmd .*{os.environ['CLUSTER_DIR']}/").split():
+            for namespace in Path(f"/proc/{pid}/root/run/swarmd/network/networks").glob("*"):
+                run("nsenter", f"--net={namespace}", "sh", "-c", SETTINGS)
         for name, route in routes.items():
             deadline = time.monotonic() + 20
             while run(*route.enter, "curl", "-s", "-m", "2", f"{route.address}:{route.port}", check=False) != "ok":
                 if time.monotonic() > deadline:
                     sys.exit(f"bench: the path '{name}' did not answer within 20 s")
                 time.sleep(0.1)
+        if run(*client, "curl", "-s", "-m", "2", "203.0.113.13:8112", check=False):
+            sys.exit("bench: a port that the firewall of node 3 closes answers")
         return routes
+
+    def start_firewall(self, client: list[str]) -> dict[str, Route]:
+        run(*client, "ip", "address", "add", "203.0.113.200/24", "dev", "eth0")
+        run(CLUSTER, "run", "3", "nft", FIREWALL)
+        ports = [8110, 8111, 8112]
+        for node in ("3", "4"):
+            run(CLUSTER, "run", node, "ip", "address", "add", f"203.0.113.1{node}/24", "dev", "eth0")
+            ctl(
+                *("service", "create", "-q", "--name", f"web{node}", "--no-resolve-image"),
+                *(f"--publish=mode=host,published={port},target={port}" for port in ports),
+                *("--constraint", f"node.hostname==node{node}", "busybox:latest", "sleep", "1000000"),
+            )
+            task = [CLUSTER, "enter", node, f"web{node}.1"]
+            for enter in (task, [CLUSTER, "run", node]):
+                run(*enter, "sh", "-c", SETTINGS)
+            self.nginx(f"web{node}", task, ports)
+        return {
+            "allowed": Route(client, "203.0.113.13", 8110),
+            "no-firewall": Route(client, "203.0.113.14", 8110),
+            "listed": Route(client, "203.0.113.13", 8111),
+        }
 
     def start_baseline(self, client: list[str]) -> dict[str, Route]:
         run("bash", ONE_DNAT, "up")
@@ -222,7 +259,7 @@ def main() -> None:
             ratio = statistics.median(ratios)
             verdict = "" if goal is None else f" {goal:5.2f} {'pass' if ratio >= goal else 'FAIL'}"
             print(
-                f"{title:68} {kind:5} {statistics.median(ours):10.0f} {statistics.median(floor):9.0f} {ratio:6.2f} "
+                f"{title:68} {kind:5} {statistics.median(ours):10.0f} {statistics.median(floor):9.0f} {ratio:6.3f} "
                 f"{min(ratios):5.2f}-{max(ratios):4.2f}{verdict}"
             )
 
