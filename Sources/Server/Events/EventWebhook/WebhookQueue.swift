@@ -56,15 +56,40 @@ package struct WebhookQueue: Sendable {
     private var drops: [DropReason: Int] = [:]
     /// The highest index that another manager has finished.
     private var finishedElsewhere: UInt64 = 0
+    /// The commits of these messages may be applied once more after the restart.
+    private var restored: Set<String> = []
     package private(set) var notBefore: Instant?
+    /// Rises whenever a message comes or goes.
+    package private(set) var changeCount: UInt64 = 0
 
     package init() {}
 
+    package init(_ saved: SavedWebhookQueue, at now: Instant) {
+        finishedElsewhere = saved.finished
+        for item in saved.items {
+            let waited: Duration = min(.seconds(max(0, item.secondsWaited)), Self.maximumAge)
+            append(item.message.message, at: now + (.zero - waited))
+        }
+        restored = Set(entries.map(\.message.id))
+    }
+
     package var count: Int { entries.count }
+
+    package func saved(cluster: String, epoch: UInt64, at now: Instant) -> SavedWebhookQueue {
+        let items: [SavedWebhookQueue.Item] = entries.map {
+            .init(message: WebhookBacklog.Item($0.message), secondsWaited: (now - $0.queuedAt).components.seconds)
+        }
+        return SavedWebhookQueue(cluster: cluster, epoch: epoch, finished: finishedElsewhere, items: items)
+    }
 
     /// Drops the oldest messages if the queue is full.
     package mutating func append(_ message: WebhookMessage, at now: Instant) {
+        if !restored.contains(message.id) { insert(message, at: now) }
+    }
+
+    private mutating func insert(_ message: WebhookMessage, at now: Instant) {
         guard message.index > finishedElsewhere else { return }
+        changeCount += 1
         entries.append(Entry(message: message, queuedAt: now))
         bytes += message.body.count
         while entries.count > Self.maximumMessages || bytes > Self.maximumBytes { removeFirst(.overflow) }
@@ -111,8 +136,7 @@ package struct WebhookQueue: Sendable {
         var (page, size): (WebhookBacklog, Int) = (WebhookBacklog(finished: finishedElsewhere), 0)
         for entry in entries.dropFirst(max(0, position)) {
             guard size < WebhookBacklog.pageBytes else { break }
-            let json: String = String(decoding: entry.message.body, as: UTF8.self)
-            page.items.append(WebhookBacklog.Item(id: entry.message.id, index: entry.message.index, json: json))
+            page.items.append(WebhookBacklog.Item(entry.message))
             size += entry.message.body.count
         }
         return page
@@ -123,12 +147,12 @@ package struct WebhookQueue: Sendable {
         discard(through: page.finished)
         var known: Set<String> = Set(entries.map(\.message.id))
         let added: [Entry] = page.items.filter { known.insert($0.id).inserted }.map {
-            Entry(message: WebhookMessage(id: $0.id, index: $0.index, body: Array($0.json.utf8)), queuedAt: now)
+            Entry(message: $0.message, queuedAt: now)
         }
         guard !added.isEmpty else { return }
         let all: [Entry] = (Array(entries) + added).sorted { $0.message.index < $1.message.index }
         (entries, bytes, rejections) = ([], 0, 0)
-        for entry in all { append(entry.message, at: entry.queuedAt) }
+        for entry in all { insert(entry.message, at: entry.queuedAt) }
     }
 
     /// The drops since the last call.
@@ -141,6 +165,7 @@ package struct WebhookQueue: Sendable {
         guard let entry = entries.popFirst() else { return }
         bytes -= entry.message.body.count
         rejections = 0
+        changeCount += 1
         if let reason { drops[reason, default: 0] += 1 }
     }
 }

@@ -1,4 +1,4 @@
-# The event webhook: signatures, the filter, retries in order, and a leader that is lost with events in its queue.
+# The event webhook: signatures, the filter, retries in order, a leader that is lost with events in its queue, and a crash.
 # shellcheck disable=SC2154  # run_parts sets $parts
 hooks=$CLUSTER_DIR/webhooks
 mkdir "$hooks"
@@ -36,9 +36,21 @@ is "the leader's queue" 2 "$(metric "$first" swarmd_webhook_queued_events)"
 [ "$(metric "$first" 'swarmd_webhook_attempts_total{result="failed"}')" -ge 1 ] || fail "no failure was counted"
 if cluster logs "$first" | finds url-token; then fail "the log holds the URL's path"; fi
 
+echo "== every manager crashes"
+queue_file() { echo "$CLUSTER_DIR/n$1/data/swarm/webhook-queue.json"; }
+for node in 1 2 3; do eventually 10 "the queue of node $node on its disk" grep -q hook-b "$(queue_file $node)"; done
+for node in 1 2 3; do cluster stop $node KILL >/dev/null; done
+for node in 1 2 3; do DAEMON_ARGS="$DAEMON_ARGS $flags" cluster start $node >/dev/null; done
+await_healthy
+has_queued() { [ "$(metric "$1" swarmd_webhook_queued_events)" = "$2" ]; }
+for node in 1 2 3; do eventually 10 "the queue of node $node" has_queued $node 2; done
+first=$(leader) via=$(follower)
+
 # One follower loses its queue in a restart. The other misses a commit, so the first of them must become the leader.
 other=$((6 - first - via))
-restart "$via" "$flags"
+cluster stop "$via" TERM >/dev/null
+echo damaged >"$(queue_file "$via")"
+DAEMON_ARGS="$DAEMON_ARGS $flags" cluster start "$via" >/dev/null
 await_healthy
 is "the restarted manager's queue" 0 "$(metric "$via" swarmd_webhook_queued_events)"
 cluster run $other nft -f - <<END

@@ -7,6 +7,17 @@ private func message(_ index: Int, bytes: Int = 1) -> WebhookMessage {
 }
 
 @Suite struct WebhookQueueTests {
+    @Test func `a saved queue keeps its order and ages, and takes no message twice`() {
+        var queue = WebhookQueue()
+        queue.append(message(1), at: .zero)
+        queue.append(message(2), at: .zero + .seconds(60))
+        let saved = queue.saved(cluster: "c", epoch: 0, at: .zero + WebhookQueue.maximumAge)
+        var restored = WebhookQueue(saved, at: .zero)
+        for index in 2...3 { restored.append(message(index), at: .zero) }
+        #expect(restored.count == 3 && restored.next(at: .zero) == message(1))
+        #expect(restored.next(at: .zero + .seconds(1)) == message(2) && restored.takeDrops() == [.expired: 1])
+    }
+
     /// Three managers, a receiver that often fails, progress reports that are often lost, and changes of leader,
     /// and new leaders that have restarted.
     @Test(arguments: 1...100 as ClosedRange<UInt64>) func everyMessageArrivesInOrder(seed: UInt64) {

@@ -30,11 +30,18 @@ final class WebhookSender: DaemonFeature {
     private static let reportInterval: Duration = .milliseconds(500)
     /// An unchanged report is repeated for managers that have restarted or joined.
     private static let repeatInterval: Duration = .seconds(5)
+    /// A queue up to this length is saved with each new event, and a longer one at the pace of the reports.
+    private static let shortQueue: Int = 256
 
     private let context: NodeContext
     private let driver: NodeDriver
     private let nodeCalls: NodeCalls
+    private let file: WebhookFile
     private var queue: WebhookQueue = WebhookQueue()
+    /// The queue from before the restart, until the node has resumed its swarm.
+    private var saved: SavedWebhookQueue?
+    /// The queue's ``WebhookQueue/changeCount`` when it was last saved.
+    private var savedChanges: UInt64?
     /// The log to which the queue's indexes belong.
     private var log: (cluster: String, epoch: UInt64) = ("", 0)
     private var lastCommit: UInt64 = 0
@@ -50,7 +57,9 @@ final class WebhookSender: DaemonFeature {
 
     init(_ node: NodeParts) {
         (context, driver, nodeCalls) = (node.context, node.driver, node.nodeCalls)
+        file = WebhookFile(node.context)
         guard context.configuration.webhook.url != nil else { return }
+        saved = file.load()
         context.events.observeClusterEvents { [weak self] event in NodeLoop.enter { self?.add(event) } }
     }
 
@@ -64,6 +73,11 @@ final class WebhookSender: DaemonFeature {
 
     func start(on host: DaemonHost) async throws(SwarmError) {
         client = try WebhookClient(context.configuration, logger: context.logger)
+    }
+
+    func stop() async {
+        save()
+        await file.finish()
     }
 
     // MARK: Queueing
@@ -82,6 +96,13 @@ final class WebhookSender: DaemonFeature {
         let index: UInt64 = isInCommit ? lastCommit : driver.store.index + 1
         guard let message = WebhookPayload.message(for: event, in: log.cluster, index: index) else { return }
         queue.append(message, at: context.clock.now())
+        if queue.count <= Self.shortQueue { save() }
+    }
+
+    private func save() {
+        guard client != nil, saved == nil, !log.cluster.isEmpty, savedChanges != queue.changeCount else { return }
+        savedChanges = queue.changeCount
+        file.save(queue, cluster: log.cluster, epoch: log.epoch, at: context.clock.now())
     }
 
     private func follow(_ progress: Progress) {
@@ -95,8 +116,13 @@ final class WebhookSender: DaemonFeature {
     }
 
     private func followLog() {
-        let current: (String, UInt64) = (driver.session?.identity.principal.clusterID ?? "", driver.epoch ?? 0)
-        if current != log { (log, queue) = (current, WebhookQueue()) }
+        // A node that starts, stops or is locked has no log, and keeps its queue.
+        guard let cluster = driver.session?.identity.principal.clusterID, let epoch = driver.epoch,
+            (cluster, epoch) != log
+        else { return }
+        (log, queue, savedChanges) = ((cluster, epoch), WebhookQueue(), nil)
+        if let saved, (saved.cluster, saved.epoch) == log { queue = WebhookQueue(saved, at: context.clock.now()) }
+        if saved?.cluster != cluster || epoch >= saved?.epoch ?? 0 { saved = nil }
     }
 
     // MARK: Sending
@@ -136,7 +162,7 @@ final class WebhookSender: DaemonFeature {
         }
     }
 
-    /// A manager that has restarted lacks the events that were queued before.
+    /// A manager that has restarted lacks the events of the time while it was down.
     private func mergeOtherQueues() async {
         followLog()
         for manager in otherManagers {
@@ -161,10 +187,12 @@ final class WebhookSender: DaemonFeature {
         return managers
     }
 
-    /// Tells the other managers which events they no longer need to keep.
+    /// Saves the queue, and tells the other managers which events they no longer need to keep.
     private func reportProgress() async {
         var (last, repeatAt): (Progress?, Instant) = (nil, context.clock.now())
         while await context.clock.tick(every: Self.reportInterval) {
+            followLog()
+            save()
             guard hasTakenOver, driver.isLeader, let epoch = driver.epoch else { continue }
             let progress: Progress = Progress(epoch: epoch, index: queue.finishedIndex(lastCommit: lastCommit))
             guard progress != last || repeatAt <= context.clock.now() else { continue }
