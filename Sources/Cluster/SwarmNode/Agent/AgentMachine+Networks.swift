@@ -177,7 +177,7 @@ extension AgentMachine {
             let targets: [UInt16] = ports.compactMap { UInt16(exactly: $0.targetPort ?? 0) }
             entry.sandbox?.ownRouting = OwnRouting(targetPorts: targets)
         }
-        let limit = EgressLimit(task)
+        let limit = EgressLimit(task, isClosed: sidecars.hasEndedVPN(id, in: self))
         entry.sandbox?.egressLimit = limit
         guard task.quarantine == nil else {
             // The resolver forwards from outside the container, so it would be a way out.

@@ -45,17 +45,26 @@ struct LocalSidecars: Sendable {
     /// The gates that must change now that these tasks' machines have run.
     func changes(after touched: Set<ObjectID>, in agent: AgentMachine) -> [(task: ObjectID, gate: SidecarGate)] {
         guard !members.isEmpty else { return [] }
+        let groups: [SidecarGroup] = Set(touched.map { agent.tasks[$0]?.partnerID ?? $0 }).sorted().compactMap {
+            group(of: $0, in: agent)
+        }
+        return groups.flatMap(\.gates).filter { agent.machines[$0.task]?.gate != $0.gate }
+    }
+
+    /// Whether nothing may leave the partner's namespace, because its VPN client has no process.
+    func hasEndedVPN(_ partner: ObjectID, in agent: AgentMachine) -> Bool {
+        group(of: partner, in: agent)?.hasEndedVPN(isRouter: Self.isRouter) == true
+    }
+
+    private func group(of partner: ObjectID, in agent: AgentMachine) -> SidecarGroup? {
         func member(_ id: ObjectID) -> SidecarGroup.Member? {
             agent.tasks[id].flatMap { task in agent.machines[id].map { SidecarGroup.Member(task, $0) } }
         }
-        let groups: [SidecarGroup] = Set(touched.map { agent.tasks[$0]?.partnerID ?? $0 }).sorted().compactMap { id in
-            members[id].map {
-                SidecarGroup(
-                    partner: member(id), sidecars: $0.sorted().compactMap(member),
-                    isPartnerLost: agent.found?[id]?.state == .exited)
-            }
+        return members[partner].map {
+            SidecarGroup(
+                partner: member(partner), sidecars: $0.sorted().compactMap(member),
+                isPartnerLost: agent.found?[partner]?.state == .exited)
         }
-        return groups.flatMap(\.gates).filter { agent.machines[$0.task]?.gate != $0.gate }
     }
 }
 

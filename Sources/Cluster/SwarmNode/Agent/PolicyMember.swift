@@ -54,8 +54,10 @@ extension PolicyIdentity {
 }
 
 extension EgressLimit {
-    init?(_ task: SwarmTask) {
-        let (own, labels): (String?, [String: String]?) = (task.egressList, task.serviceLabels)
+    init?(_ task: SwarmTask, isClosed: Bool = false) {
+        let (own, labels): (String?, [String: String]?) = (
+            isClosed ? EgressRule.nobody : task.egressList, task.serviceLabels
+        )
         guard own != nil || task.imposedRules != nil else { return nil }
         self.init(
             of: PolicyIdentity(service: task.serviceName ?? "", labels, stack: labels?[StackLabel.namespace]), own: own,

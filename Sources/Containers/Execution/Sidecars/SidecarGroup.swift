@@ -13,17 +13,17 @@ package struct SidecarGroup {
 
         package init(_ task: SwarmTask, _ machine: TaskMachine) { (self.task, self.machine) = (task, machine) }
 
-        fileprivate var isFirst: Bool { task.options.sidecarOrder == .first }
+        var isFirst: Bool { task.options.sidecarOrder == .first }
         fileprivate var isWanted: Bool { !machine.hasEnded && machine.desired <= .complete }
 
         /// A sidecar that has done its work, or whose service is being removed, holds nothing back.
-        fileprivate var isExcused: Bool {
+        var isExcused: Bool {
             machine.desired == .remove || machine.status.state == .complete && task.spec.restartCondition != "any"
         }
     }
 
-    private let partner: Member?
-    private let sidecars: [Member]
+    let partner: Member?
+    let sidecars: [Member]
     private let isPartnerLost: Bool
 
     /// A restarted node adopts a partner without a process only once it hears from a manager.

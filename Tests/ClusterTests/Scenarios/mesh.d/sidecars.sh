@@ -51,6 +51,32 @@ ctl service scale media_two=0 >/dev/null
 is "the other application" one "$(cluster client curl -fsS -m 10 http://198.18.0.11:8086/hostname)"
 ctl stack rm --wait media >/dev/null
 
+echo "== nothing leaves beside a VPN client that has ended"
+requests=$CLUSTER_DIR/sidecar-requests
+serve_in_background client sh -c "exec python3 -um http.server -b 198.18.0.200 8087 2>$requests"
+eventually 10 "the outside server" cluster client curl -fs -m 2 http://198.18.0.200:8087/
+ctl stack deploy --quiet --wait --resolve-image never -c - ended >/dev/null <<'END'
+x-partner: &partner
+  image: busybox:latest
+  command: sh -c 'until [ -e /tmp/quit ]; do sleep 0.2; done'
+  restart: "no"
+x-last: &last
+  image: busybox:latest
+  command: sh -c 'trap "timeout 2 wget -q http://198.18.0.200:8087/$$NAME; exit" TERM; sleep 1d & wait'
+services:
+  vpn: {<<: *partner, cap_add: [NET_ADMIN]}
+  app: {<<: *last, network_mode: "service:vpn", environment: [NAME=leak]}
+  web: {<<: *partner}
+  shipper: {<<: *last, network_mode: "service:web", environment: [NAME=flush]}
+END
+ctl service exec ended_app timeout 5 wget -qO- http://198.18.0.200:8087/ >/dev/null || fail "no egress beside the client"
+for name in vpn web; do ctl service exec ended_$name touch /tmp/quit || true; done
+eventually 20 "the shipper's last request" grep -q flush "$requests"
+eventually 20 "the application to stop" is_in_state ended_app Shutdown
+! grep leak "$requests" || fail "a request has left outside the tunnel"
+stop_servers
+ctl stack rm --wait ended >/dev/null
+
 echo "== a service that was deployed without its network_mode"
 # deploy_late KEYS: the application has these keys, and its own node.
 deploy_late() {
