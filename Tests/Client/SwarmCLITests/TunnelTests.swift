@@ -73,6 +73,12 @@ import Testing
         #expect(spec.labels?["com.swarmd.allow.from"] == "none")
     }
 
+    @Test(arguments: [("", "none"), ("allow-from=db:80", "db:80")])
+    func `the machine admits only the tasks that are named`(settings: String, list: String) throws {
+        let spec: ServiceSpec = try plan(settings).spec(image: "image", machineKey: "key", secretID: "s1")
+        #expect(spec.labels?["com.swarmd.allow.from"] == list)
+    }
+
     @Test func `the task sends keepalives only to a machine that can turn to another node`() throws {
         for (settings, expected) in [("", true), ("endpoint=vpn.example.com", false)] {
             let spec: ServiceSpec = try plan(settings).spec(image: "image", machineKey: "key", secretID: "s1")

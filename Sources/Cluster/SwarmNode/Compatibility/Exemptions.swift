@@ -50,6 +50,7 @@ package struct Exemptions {
                 }
             }
             if VolumeSharing.canKeepTogether(stored, in: store) { service.volumeSharing = .together }
+            OpenTunnel.close(&service)
             if service != stored { draft.put(.service(service)) }
         }
         MetadataExemptions(store).end(in: &draft)
@@ -80,6 +81,9 @@ package struct Exemptions {
             add(
                 "has ingress as the last interface of its next tasks, not as eth0",
                 remedy: "find its settings that name an interface, such as eth1, to change them right afterwards")
+        }
+        if OpenTunnel.isOne(service) {
+            add("is a tunnel, and its machine admits no task", remedy: "set its allow.from to the tasks that call it")
         }
         if failsOverByDefault(service) {
             add(

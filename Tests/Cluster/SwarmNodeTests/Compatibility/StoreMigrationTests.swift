@@ -35,6 +35,16 @@ struct StoreMigrationTests {
         #expect(try swarm.store.lossPolicy(of: swarm.service("db")) == .wait)
     }
 
+    @Test mutating func `a tunnel without an allow list is closed once that is confirmed`() throws {
+        try swarm.create("vm", 1, ["allow.from": "db"]) { $0.labels?[TunnelLabel.key] = "198.19.0.4/30" }
+        try swarm.create("laptop", 1) { $0.labels = [TunnelLabel.key: "198.19.0.0/30"] }
+        let task = try swarm.task("laptop")
+        swarm.expectPending("service laptop is a tunnel")
+        try swarm.confirmLevel()
+        #expect(try swarm.task("laptop").id == task.id && swarm.task("laptop").options.allowFrom == [])
+        #expect(try swarm.service("vm").spec.labels?[AllowRule.label] == "db")
+    }
+
     @Test func `a loss policy that an admin has chosen stays`() throws {
         var swarm = PlacementSwarm(nodes: 1, onLoss: .startEmpty)
         try swarm.create("db", 1) { $0.mount("data") }

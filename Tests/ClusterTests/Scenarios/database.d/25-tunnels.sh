@@ -40,6 +40,9 @@ is "a query and an answer far above the MTU" 100001 "$(sql "select '$(printf %01
 handshake | finds ' ago$' || fail "the handshake: $(handshake)"
 is "the handshake for a caller that may not ask" unknown "$(as "$token" handshake)"
 serve_in_background client busybox httpd -f -p 8000 -h "$root/Compose/tunnel"
+eventually 10 "the machine's server" cluster client curl -fs -m 3 http://127.0.0.1:8000/Dockerfile
+refused . ctl service exec db timeout 3 wget -O- http://laptop:8000/Dockerfile
+succeeds service update --detach --allow-from db laptop
 eventually 10 "the machine by its name" ctl service exec db timeout 3 wget -qO- http://laptop:8000/Dockerfile
 
 db_pid=$(task db .Status.ContainerStatus.PID)

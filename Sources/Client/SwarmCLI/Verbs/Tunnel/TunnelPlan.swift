@@ -139,6 +139,7 @@ package struct TunnelPlan: Sendable {
         if endpoints.count > 1 { all.set("env", "KEEPALIVE=2") }
         for network in networks { all.set("network", network.id) }
         for flag in Self.serviceFlags { for value in flags.list(flag) { all.set(flag, value) } }
+        if flags.list("allow-from").allSatisfy(\.isEmpty) { all.set("allow-from", AllowRule.nobody) }
         let words: [String] = [image, "run", machineKey, gateway.description, machine.description]
         return try ServiceCreation(
             flags: all, arguments: words + routes.map(\.description),

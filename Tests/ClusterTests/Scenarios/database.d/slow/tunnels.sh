@@ -19,7 +19,7 @@ run_examples tunnels.md
 file=$CLUSTER_DIR/vm.conf
 succeeds service update --detach --allow-from vm:5432 db
 for node in node2 node3; do availability pause $node; done
-ctl tunnel add --network office vm >"$file"
+ctl tunnel add --network office --allow-from db vm >"$file"
 for node in node2 node3; do availability active $node; done
 "$laptop" wg-quick up "$file" &>/dev/null
 query() { RES_OPTIONS='timeout:1 attempts:1' "$laptop" timeout 2 psql -h db -U postgres -c 'select 1'; }
