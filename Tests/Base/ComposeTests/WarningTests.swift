@@ -139,4 +139,13 @@ import Testing
         let named: [String] = try lines(file("init: true", "name: own"), environment: exported, stack: nil)
         #expect(named.count == 1 && named[0].contains("name: is overridden by COMPOSE_PROJECT_NAME=old"))
     }
+
+    @Test(arguments: [("http://127.0.0.1:9", 1), ("http://127.0.0.1:9094", 0)])
+    func `alerts without a receiver get a warning`(url: String, count: Int) throws {
+        let file = """
+            services: {a: {image: a, configs: [c]}}
+            configs: {c: {content: 'webhook_configs: [{url: "\(url)"}]'}}
+            """
+        #expect(try specs(file).warnings.count { $0.kind == .silentAlerts } == count)
+    }
 }

@@ -47,6 +47,7 @@ struct Translation {
         if !isDocker { checkTotals(of: specs.services.map(\.spec)) }
         if !isDocker { checkPorts() }
         if !isDocker { findings.add(IneffectiveKeys.warnings(project.document)) }
+        findings.add(SilentAlerts.warnings(project.document))
         specs.services.sort { $0.spec.name < $1.spec.name }
         specs.settleNetworks()
         specs.warnings = findings.warnings

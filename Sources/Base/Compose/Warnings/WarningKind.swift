@@ -23,6 +23,7 @@ package enum WarningKind: Sendable, Hashable {
 
     // Values
     case extraDocument, repeatedMerge, changedSpelling, truncatedNumber, decimalMode, droppedComment
+    case silentAlerts
     case repeatedKey, hostWithoutAddress, secretContent, unknownKey, mountOption
 
     // Keys
@@ -48,7 +49,7 @@ package enum WarningKind: Sendable, Hashable {
         case .ignoredKey(_, let harm), .notApplied(_, let harm): harm
         case .misspeltOptionKey, .misspeltOptionLabel, .misplacedOptionKey, .misplacedOptionLabel,
             .optionsUnderStrict, .overriddenProjectName(isUsed: true), .meshBypass, .notASidecar, .decimalMode,
-            .newRestriction:
+            .newRestriction, .silentAlerts:
             .unprotected
         case .unsetVariable, .unsetVariableInFile, .skippedVariableLine, .textAfterQuote, .unreadVariableFile,
             .literalQuotes, .dotenvGrammar, .emptyVariable, .unbalancedBrace, .dockerInterpolatesDifferently,

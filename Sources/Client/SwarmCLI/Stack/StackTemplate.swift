@@ -52,6 +52,7 @@ struct StackTemplate {
             name: "monitoring", folder: "monitoring", summary: "Prometheus, Alertmanager and Grafana for the swarm",
             nextCommands: [
                 "# Start swarmd on every node with --metrics-addr 0.0.0.0:9323, and set GRAFANA_PASSWORD in .env.",
+                "# Without your webhook as ALERT_URL, no alert will arrive.",
                 "ALERT_URL=https://example.com/hook swarmctl stack deploy --wait -c stack.yml monitoring",
             ]),
         StackTemplate(
