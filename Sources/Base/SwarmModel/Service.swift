@@ -337,6 +337,13 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
     package var imposedRules: ImposedRules? { get { fields.imposedRules } _modify { yield &fields.imposedRules } }
     /// It is nil unless the service has several tasks, and a named local volume that they all mount.
     package var volumeSharing: VolumeSharing? { get { fields.volumeSharing } _modify { yield &fields.volumeSharing } }
+    /// What has set the protections of the spec, and of the previous spec.
+    package var protectionSources: ProtectionSources? {
+        get { fields.protectionSources } _modify { yield &fields.protectionSources }
+    }
+    var previousProtectionSources: ProtectionSources? {
+        get { fields.previousProtectionSources } _modify { yield &fields.previousProtectionSources }
+    }
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -392,6 +399,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
         var ingressFirstNetworks: [String]?
         var imposedRules: ImposedRules?
         var volumeSharing: VolumeSharing?
+        var protectionSources: ProtectionSources?
+        var previousProtectionSources: ProtectionSources?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", spec = "Spec",
@@ -404,7 +413,8 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
                 isRestricted = "Restricted", imageRule = "ImageRule", creator = "Creator",
                 secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
                 ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules",
-                volumeSharing = "VolumeSharing"
+                volumeSharing = "VolumeSharing", protectionSources = "ProtectionSources",
+                previousProtectionSources = "PreviousProtectionSources"
         }
     }
 

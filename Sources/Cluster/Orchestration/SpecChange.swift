@@ -3,13 +3,14 @@ package import SwarmCore
 package import SwarmModel
 
 extension Service {
-    /// Brings the revisions and the end of injected faults up to date after the specification was set.
+    /// Brings the revisions, the protections' sources and the end of injected faults up to date with a new spec.
     ///
     /// `old` is the service before, and nil for a new one. `revision` is the target of `rollback --to`.
     package mutating func recordChange(
         after old: Service?, by author: String? = nil, at time: Timestamp, isRollback: Bool = false,
-        revision: Int? = nil
+        revision: Int? = nil, sources: ProtectionSources? = nil
     ) {
+        recordProtections(after: old, stated: sources ?? [:], isRollback: isRollback)
         let (faults, former): ([String: String], [String: String]) = (spec.faultLabels, old?.spec.faultLabels ?? [:])
         if faults.isEmpty {
             faultExpiry = nil
@@ -37,7 +38,7 @@ extension Service {
         // The previous spec runs the same tasks, so the policy that differs is not what has failed.
         if previous.hasSameTasks(as: old.spec) { spec.labels = old.spec.labels }
         spec.keepAutoscaledCount(of: old.spec)
-        let lost: [String] = old.spec.options.protections(missingIn: spec.options).map(\.key)
+        let lost: [String] = old.spec.options.protections(missingIn: spec.options)
         let notice: String = lost.isEmpty ? "" : "; that also ends \(lost.joined(separator: ", ")), set by that update"
         (registryAuth, previousRegistryAuth) = (previousRegistryAuth ?? registryAuth, nil)
         updateStatus = UpdateStatus(state: "rollback_started", startedAt: time)

@@ -50,10 +50,25 @@ import Testing
     }
 
     @Test func `policy that came with a version goes back with it, and the status says so`() throws {
-        var web = try canary { $0.set("allow.from", "none") }
+        var web = try canary { $0.set("allow.to", "none") }
         try web.crash("v2")
         web.pass(60)
-        #expect(web.service.spec.options.allowFrom == nil && web.message.contains("also ends allow.from"))
+        #expect(web.service.spec.options.allowTo == nil && web.message.contains("also ends allow.to"))
+    }
+
+    @Test(arguments: ["crash", "abort", "revision"])
+    func `a limit on clients outlives the version that it came with`(end: String) throws {
+        var web = try canary { $0.set("allow.from", "none") }
+        switch end {
+        case "crash": try web.crash("v2")
+        case "abort": try web.rollBack()
+        default:
+            try web.promote()
+            web.pass(60)
+            try web.rollBack(to: 1)
+        }
+        web.pass(60)
+        #expect(web.images == ["v1", "v1"] && web.service.spec.options.allowFrom == [])
     }
 
     @Test func `stable tasks never get the canary's probe or pre-stop command`() throws {
@@ -88,14 +103,5 @@ import Testing
         #expect(web.refusal { try $0.rollBack() }.contains("has no memory limit") == isPromoted)
         web.pass(60)
         #expect(web.images == (isPromoted ? ["v2", "v2"] : ["v1", "v1"]))
-    }
-
-    @Test(
-        arguments: [("publish.from", "10.0.0.0/8", nil), ("placement.sticky", "true", "false")]
-            as [(String, String, String?)])
-    func `ending a protection gives a warning`(key: String, value: String, next: String?) throws {
-        var swarm = PlacementSwarm(nodes: 1)
-        try swarm.create("db", 1, [key: value])
-        #expect(try swarm.update("db") { $0.set(key, next) }.contains("no longer has \(key)"))
     }
 }

@@ -26,9 +26,13 @@ package struct Revision: Sendable, Equatable, Codable {
         package var dependencies: [StackService.Dependency]
         /// True if the file had `platform`.
         var namesPlatform: Bool?
+        /// See ``FileProtections``.
+        var labelled: [String]?
+        var switchedOff: [String]?
 
         enum CodingKeys: String, CodingKey {
             case key = "Key", spec = "Spec", dependencies = "DependsOn", namesPlatform = "NamesPlatform"
+            case labelled = "Labelled", switchedOff = "SwitchedOff"
         }
     }
 
@@ -52,9 +56,12 @@ package struct Revision: Sendable, Equatable, Codable {
             spec.data = nil
             return spec
         }
+        func list(_ names: Set<String>) -> [String]? { names.isEmpty ? nil : names.sorted() }
         services = specs.services.map {
             KeptService(
-                key: $0.key, spec: $0.spec, dependencies: $0.dependencies, namesPlatform: $0.namesPlatform ? true : nil)
+                key: $0.key, spec: $0.ownSpec, dependencies: $0.dependencies,
+                namesPlatform: $0.namesPlatform ? true : nil, labelled: list($0.protections.labelled),
+                switchedOff: list($0.protections.switchedOff))
         }
     }
 
@@ -65,7 +72,8 @@ package struct Revision: Sendable, Equatable, Codable {
         (specs.secrets, specs.configs) = (secrets, configs)
         specs.services = services.map {
             StackService(
-                key: $0.key, spec: $0.spec, dependencies: $0.dependencies, namesPlatform: $0.namesPlatform == true)
+                key: $0.key, spec: $0.spec, dependencies: $0.dependencies, namesPlatform: $0.namesPlatform == true,
+                protections: FileProtections(labelled: Set($0.labelled ?? []), switchedOff: Set($0.switchedOff ?? [])))
         }
         return specs
     }

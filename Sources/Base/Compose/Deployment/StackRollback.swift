@@ -15,7 +15,7 @@ package struct StackRollback {
         let changesVersion: Bool = own(latest).map { !StandingPolicy.isSameVersion(target, $0) } ?? true
         var without: ServiceSpec = live
         for row in target.options.differingRows(from: live.options) {
-            // What is missing comes back, because Docker's client drops `x-swarmd`.
+            // What is missing comes back.
             guard let value = live.labels?[row.label] else { continue }
             let isFromFile: Bool = deployed.contains { own($0)?.labels?[row.label] == value }
             let before: Int? = history.lastIndex { !row.areEquivalent($0.labels?[row.label], value) }
@@ -25,6 +25,10 @@ package struct StackRollback {
             if isSeparate, changesVersion || !isFromFile { without.labels?[row.label] = target.labels?[row.label] }
         }
         let kept: ServiceSpec = StandingPolicy.carry(from: without, to: live, into: target)
-        return OptionValidation.problem(of: kept, replacing: target) == nil ? kept : target
+        let valid: ServiceSpec = OptionValidation.problem(of: kept, replacing: target) == nil ? kept : target
+        guard changesVersion, var later = own(latest) else { return valid }
+        // A revision has the networks' names, and the live spec their identifiers.
+        later.labels = live.labels
+        return StandingPolicy.keepingProtections(of: later, in: valid)
     }
 }

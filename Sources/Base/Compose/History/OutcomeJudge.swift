@@ -57,7 +57,10 @@ package struct OutcomeJudge {
 
     /// More replicas than the revision asks for show as much as its own number does.
     private func fulfills(_ live: ServiceSpec, _ wanted: ServiceSpec) -> Bool {
-        var spec: ServiceSpec = wanted.reconciled(with: live, networks: networks)
+        var service: Service = services[wanted.name] ?? Service(id: "")
+        service.spec = live
+        let merge: ProtectionMerge = StackService(key: "", spec: wanted, dependencies: []).merge(over: service)
+        var spec: ServiceSpec = merge.spec.reconciled(with: live, networks: networks)
         if live.replicas > spec.replicas { spec.mode.replicated?.replicas = live.replicas }
         return live.differences(to: spec, networks: networks).isEmpty
     }

@@ -93,7 +93,7 @@ struct OptionExtension {
             return fail(value.position, place, "must be \(row.syntax.expectation)")
         }
         let text = texts.joined(separator: ",")
-        if checksValues {
+        if checksValues, !row.isSwitchedOff(by: text) {
             do throws(SwarmError) { try row.check(text) } catch { return fail(value.position, place, error.message) }
         }
         if let other = labels[row.label], !row.agree(text, other.text ?? "") {

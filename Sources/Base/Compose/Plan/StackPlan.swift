@@ -127,7 +127,7 @@ extension StackPlan {
             }
             services[name] = new
             let fields = old.differences(to: new, networks: state.networks)
-            guard !fields.isEmpty else { continue }
+            guard !fields.isEmpty || service.protections.hasMoved else { continue }
             let isReplaced =
                 !old.mode.isOfSameKind(as: new.mode)
                 || old.labels?[SidecarRules.label] != new.labels?[SidecarRules.label]

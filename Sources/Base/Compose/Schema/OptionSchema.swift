@@ -59,8 +59,10 @@ enum OptionSchema {
             (other["minimum"], other["maximum"]) = (0, 1)
             return Node.suggesting(words, other)
         }
+        let off: [String] = row.isSwitchedOff(by: OptionRow.off) ? [OptionRow.off] : []
         switch row.syntax.name {
-        case "string" where !words.isEmpty: return Node.words(words)
+        case "string" where !words.isEmpty: return Node.words(words + off)
+        case "duration" where !off.isEmpty: return Node.anyOf(Node.duration, ["const": 0], Node.words(off))
         case "duration": return Node.suggesting(words, Node.anyOf(Node.duration, ["const": 0]))
         default: return Node.suggesting(words, Node.scalar)
         }

@@ -34,6 +34,7 @@ package struct StackService: Sendable, Equatable {
     package var dependencies: [Dependency]
     /// Whether the spec's platform is the file's, and not one that a registry has listed.
     var namesPlatform: Bool = false
+    var protections = FileProtections()
     var added: [AddedSetting] = []
     /// Nil if nothing is added.
     var specWithoutAdded: ServiceSpec?

@@ -9,6 +9,7 @@ extension Translation {
         let image = value["image"]?.string ?? ""
         var spec = ServiceSpec(name: scoped(key), labels: labels(deploy?["labels"]))
         spec.labels?[StackSpecs.imageLabel] = image
+        let switchedOff: Set<String> = spec.takeSwitchedOff()
         spec.mode = mode(key, value)
         if !isDocker { reserveDevices(entry, in: &spec) }
         // The engine stores this default, and a plan must find no difference.
@@ -23,6 +24,8 @@ extension Translation {
                 "each deployment resets the autoscaled service to this count; remove it to keep the autoscaler's")
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
+        service.protections = FileProtections(
+            labelled: [], switchedOff: switchedOff)
         service.namesPlatform = spec.taskTemplate.placement?.platforms != nil
         let pairing: [AddedSetting] = pair(&service, value)
         guard !isDocker else { return service }

@@ -61,6 +61,8 @@ package struct Principal: Sendable, Hashable, Codable, CustomStringConvertible {
     package var timeZone: PackedValue?
     /// The W3C `traceparent` of the span that waits for this request, if it is traced. Only the daemon sets it.
     package var traceParent: String?
+    /// The protections that a stack file sets with this request. Only the daemon sets it.
+    package var protectionSources: ProtectionSources?
 
     package init(_ identity: Identity, role: Role, credential: Credential? = nil, stacks: [String]? = nil) {
         (self.identity, self.role) = (identity, role)

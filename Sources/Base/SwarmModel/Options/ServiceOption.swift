@@ -28,8 +28,8 @@ package enum OptionScope: Sendable, Equatable {
     case version
     /// It applies to the service whatever runs. If a separate update has set it, a rollback of the version keeps it.
     case policy
-    /// A policy whose removal gives a warning with this consequence.
-    case protection(String)
+    /// A policy that stays until it is removed on purpose. See ``ProtectionSource``.
+    case protection
 }
 
 protocol OptionDeclaration: Sendable {

@@ -91,32 +91,32 @@ package struct ServiceOptionTable: Sendable {
 
     package let lbRateLimit = ServiceOption<ConnectionRate?>(
         "lb.rate-limit", .optional(.text("rate", "a rate such as 100/s, 100/m or 100/h, of 1 to 1000000")),
-        default: nil, scope: .protection("clients can open connections at any rate"),
+        default: nil, scope: .protection,
         help: "New connections allowed for each client address on each node, such as 100/s")
 
     package let publishAddress = ServiceOption<[IPSubnet]>(
         "publish.address", .list("addresses or subnets", maximum: 64), default: [],
-        scope: .protection("its ports are published on all addresses of the nodes"),
+        scope: .protection,
         help: "Publish ports only on the nodes' addresses that are, or lie in, one of these")
 
     package let portAddresses = ServiceOption<[PortAddress]>(
         "publish.address-by-port", .list("items such as 127.0.0.1:5432 or [::1]:53/udp", maximum: 256), default: [],
-        scope: .protection("those ports are published like its other ones"),
+        scope: .protection,
         help: "Publish each of these ports only on its own addresses")
 
     package let publishFrom = ServiceOption<[IPSubnet]>(
         "publish.from", .list("addresses or subnets", maximum: 1024), default: [],
-        scope: .protection("its published ports accept every client"),
+        scope: .protection,
         help: "Accept connections to published ports only from these addresses or subnets")
 
     package let allowFrom = ServiceOption<[AllowRule]?>(
         "allow.from", .optional(.rules(like: "web:5432,monitoring/*:9187")), default: nil,
-        scope: .protection("every task on its networks can reach it"),
+        scope: .protection,
         help: "Accept connections only from these services, such as web:5432,monitoring/*:9187, or from none")
 
     package let allowTo = ServiceOption<[EgressRule]?>(
         "allow.to", .optional(.rules(like: "10.1.0.0/16:5432,internet:443")), default: nil,
-        scope: .protection("its tasks can connect to every address that its stack's policy allows"),
+        scope: .protection,
         help: "Connect beyond the service's networks only to these, such as 10.1.0.0/16:5432,internet:443, or to none")
 
     package let faultReset = ServiceOption<Share>(
@@ -203,12 +203,12 @@ package struct ServiceOptionTable: Sendable {
         help: "Serve other tasks' metrics to a Prometheus on this port of the task's loopback")
 
     package let apiRole = ServiceOption<Role?>(
-        "api.role", .optional(.choice()), default: nil, scope: .protection("its API socket now has the role admin"),
+        "api.role", .optional(.choice()), default: nil, scope: .protection,
         replacesTasks: true,
         help: "Role of the tasks on a mounted API socket: viewer, deployer, operator, admin or alerter (default admin)")
 
     package let apiStacks = ServiceOption<[String]>(
-        "api.stacks", .stackNames, default: [], scope: .protection("its API socket now reaches every stack"),
+        "api.stacks", .stackNames, default: [], scope: .protection,
         replacesTasks: true, help: "Limit the role on a mounted API socket to these stacks")
 
     package let placementStrategy = ServiceOption<PlacementStrategy>(
@@ -221,12 +221,12 @@ package struct ServiceOptionTable: Sendable {
 
     package let placementAvoid = ServiceOption<[PlacementTarget]>(
         "placement.avoid", .placementTargets, default: [],
-        scope: .protection("its tasks can share a node with those that it avoided"),
+        scope: .protection,
         help: "Never place tasks on one node with tasks of these services")
 
     package let placementSticky = ServiceOption(
         "placement.sticky", .bool, default: false,
-        scope: .protection("its tasks can start on nodes that do not have their volumes"),
+        scope: .protection,
         help: "Keep each slot on the node that holds its local volumes, and wait if that node is unavailable")
 
     package let placementPriority = ServiceOption<Int>(
@@ -238,38 +238,38 @@ package struct ServiceOptionTable: Sendable {
 
     package let cronSchedule = ServiceOption<String?>(
         "cron.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 5m", maximumBytes: 512)),
-        default: nil, scope: .policy, help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
+        default: nil, scope: .protection, help: "Run the job on this schedule: five cron fields, @daily or @every 5m")
 
     package let cronTimezone = ServiceOption<String>(
         "cron.timezone", .line("zone", "a time zone such as Europe/Berlin", maximumBytes: 64), default: "UTC",
-        scope: .policy, help: "Time zone of the schedule, such as Europe/Berlin")
+        scope: .protection, help: "Time zone of the schedule, such as Europe/Berlin")
 
     package let cronAfter = ServiceOption<[JobParent]>(
-        "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], scope: .policy,
+        "cron.after", .list("jobs, each NAME or STACK/NAME", maximum: 32), default: [], scope: .protection,
         help: "Run the job when all of these jobs have succeeded for the same scheduled time")
 
     package let cronAlerts = ServiceOption(
-        "cron.alerts", .bool, default: false, scope: .policy,
+        "cron.alerts", .bool, default: false, scope: .protection,
         help: "Run the job once for each firing alert that Alertmanager sends to it")
 
     package let cronOverlap = ServiceOption<OverlapPolicy>(
-        "cron.overlap", .choice(), default: .forbid, scope: .policy,
+        "cron.overlap", .choice(), default: .forbid, scope: .protection,
         help: "If an earlier run is still active: forbid, allow or replace")
 
     package let cronDeadline = ServiceOption(
-        "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .policy,
+        "cron.deadline", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .protection,
         help: "Do not start a run later than this after its scheduled time")
 
     package let cronTimeout = ServiceOption(
-        "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .policy,
+        "cron.timeout", .durationOrOff(maximum: .seconds(366 * 24 * 3600)), default: nil, scope: .protection,
         help: "Stop and fail a run that takes longer than this")
 
     package let cronHistory = ServiceOption<Int>(
-        "cron.history", .number(1...100), default: 10, scope: .policy,
+        "cron.history", .number(1...100), default: 10, scope: .protection,
         help: "Number of finished runs to keep, with their logs")
 
     package let cronSuspend = ServiceOption(
-        "cron.suspend", .bool, default: false, scope: .policy, help: "Start runs only on request")
+        "cron.suspend", .bool, default: false, scope: .protection, help: "Start runs only on request")
 
     package let runOf = ServiceOption<String?>(
         "run.of", .optional(.line("service", "the name of a service", maximumBytes: 63)), default: nil, scope: .version,
@@ -281,26 +281,26 @@ package struct ServiceOptionTable: Sendable {
 
     package let rescheduleAfter = ServiceOption<Duration?>(
         "reschedule.after", .optional(.duration(.zero ... .seconds(24 * 3600))), default: nil,
-        scope: .protection("the tasks of a silent node are replaced after the default time"),
+        scope: .protection,
         help: "How long a node may be silent before its tasks are replaced (default: three heartbeats, 15s)")
 
     package let disruptionMax = ServiceOption<UInt64?>(
         "disruption.max", .optional(.number(1...30_000)), default: nil,
-        scope: .protection("a drain or an update can stop any number of its tasks at once"),
+        scope: .protection,
         help: "A planned stop waits while this many of the service's tasks are out, for any reason")
 
     package let fenceAfter = ServiceOption(
         "fence.after", .durationOrOff(maximum: .seconds(3600)), default: nil,
-        scope: .protection("a task on a node that is cut off can run beside its successor"), replacesTasks: true,
+        scope: .protection, replacesTasks: true,
         help: "Kill a task whose node has not reached the leader for this long, and start its successor only then")
 
     package let volumeOnLoss = ServiceOption<VolumeLossPolicy?>(
         "volume.on-loss", .optional(.choice()), default: nil,
-        scope: .protection("the swarm's setting decides whether its tasks wait for lost volumes"),
+        scope: .protection,
         help: "If the node with a task's volume is lost: wait, start-empty or restore (default: the swarm's setting)")
 
     package let volumeSingleWriter = ServiceOption(
-        "volume.single-writer", .bool, default: false, scope: .protection("a second task can write to its volumes"),
+        "volume.single-writer", .bool, default: false, scope: .protection,
         help: "Let no second task write to a volume while one of the service's tasks does")
 
     package let volumePerNode = ServiceOption(
@@ -309,59 +309,60 @@ package struct ServiceOptionTable: Sendable {
 
     package let volumeWaitFor = ServiceOption<[String]>(
         "volume.wait-for", .list("names of services", maximum: OldServiceWait.maximumCount), default: [],
-        scope: .protection("it can start beside the service that it was to replace"),
+        scope: .protection,
         help: "Start no task while one of these older services of the stack exists and mounts the same storage")
 
     package let volumeMaxAge = ServiceOption<Duration?>(
-        "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil, scope: .policy,
+        "volume.max-age", .optional(.duration(.seconds(1) ... .seconds(366 * 24 * 3600))), default: nil,
+        scope: .protection,
         help: "With volume.on-loss=restore, wait if the newest backup is older")
 
     package let backupTarget = ServiceOption<String?>(
         "backup.target", .optional(.line("name", "the name of a backup target", maximumBytes: 64)), default: nil,
-        scope: .policy, help: "Back up the service's volumes to this target")
+        scope: .protection, help: "Back up the service's volumes to this target")
 
     package let backupSchedule = ServiceOption<String?>(
         "backup.schedule", .optional(.line("schedule", "five cron fields, @daily or @every 6h", maximumBytes: 512)),
-        default: nil, scope: .protection("its volumes are no longer backed up"),
+        default: nil, scope: .protection,
         help: "Back up on this schedule, in UTC: five cron fields, @daily or @every 6h")
 
     package let backupKeep = ServiceOption<BackupRetention?>(
         "backup.keep", .optional(.text("list", "counts of 1 to 10000 with the units h, d, w, m, y or none, as 7d,4w")),
-        default: nil, scope: .policy,
+        default: nil, scope: .protection,
         help: "Snapshots to keep, such as 7d,4w for seven daily and four weekly ones, or 10 (default: all)")
 
     package let backupMode = ServiceOption<BackupMode?>(
-        "backup.mode", .optional(.choice()), default: nil, scope: .policy,
+        "backup.mode", .optional(.choice()), default: nil, scope: .protection,
         help: "How a backup becomes consistent: pause, stop or command (default pause; command if one is set)")
 
     package let backupCommand = ServiceOption<String?>(
-        "backup.command", .optional(.command), default: nil, scope: .policy,
+        "backup.command", .optional(.command), default: nil, scope: .protection,
         help: "Command to run in the task, whose output is the backup, such as pg_dumpall")
 
     package let backupMaxPause = ServiceOption<Duration>(
-        "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60), scope: .policy,
+        "backup.max-pause", .duration(.seconds(1) ... .seconds(3600)), default: .seconds(60), scope: .protection,
         help: "A backup fails instead of pausing the tasks for longer than this")
 
     package let backupStaging = ServiceOption(
-        "backup.staging", .bool, default: true, scope: .policy,
+        "backup.staging", .bool, default: true, scope: .protection,
         help: "Upload from a copy on the node; without one, the tasks wait while restic reads the volume")
 
     package let backupVerify = ServiceOption<String?>(
         "backup.verify", .optional(.line("schedule", "five cron fields, @daily or @every 6h", maximumBytes: 512)),
-        default: nil, scope: .protection("its backups are no longer verified"),
+        default: nil, scope: .protection,
         help: "On this schedule, in UTC, restore the latest backup to a scratch volume and start the image on it")
 
     package let backupVerifyCommand = ServiceOption<String?>(
-        "backup.verify-command", .optional(.command), default: nil, scope: .policy,
+        "backup.verify-command", .optional(.command), default: nil, scope: .protection,
         help: "Command that must pass on the restored data, in place of the health check")
 
     package let backupVerifyTimeout = ServiceOption<Duration>(
-        "backup.verify-timeout", .duration(VolumeVerification.timeouts), default: .seconds(300), scope: .policy,
+        "backup.verify-timeout", .duration(VolumeVerification.timeouts), default: .seconds(300), scope: .protection,
         help: "How long the restored data has to pass its check")
 
     package let persistFile = ServiceOption<String?>(
         "persist.file", .optional(.filePath), default: nil,
-        scope: .protection("new tasks start without the file; roll back before the next update to keep it"),
+        scope: .protection,
         replacesTasks: true,
         help: "Keep this small file of the task in the swarm, and restore it for the next task on any node")
 

@@ -30,14 +30,10 @@ package struct ServiceOptions: Sendable {
         }
     }
 
-    /// The protections that these options have, and the other ones lack.
-    package func protections(missingIn other: ServiceOptions) -> [(key: String, consequence: String)] {
-        differingRows(from: other).compactMap { row in
-            guard case .protection(let text) = row.scope, row.areEquivalent(other.source[row.label], nil) else {
-                return nil
-            }
-            return (row.key, text)
-        }
+    /// The keys of the protections that these options have, and the other ones lack.
+    package func protections(missingIn other: ServiceOptions) -> [String] {
+        differingRows(from: other).filter { $0.scope == .protection && $0.areEquivalent(other.source[$0.label], nil) }
+            .map(\.key)
     }
 
     package var hasReadinessProbe: Bool { self.readyHTTP != nil || self.readyTCP != nil || self.readyCommand != nil }

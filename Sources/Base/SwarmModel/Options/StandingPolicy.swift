@@ -1,6 +1,7 @@
 /// Carries the policy that a separate update has set into the specs that a rollback restores.
 ///
-/// An update is separate if it leaves the version alone. Policy that comes with a version goes back with it.
+/// An update is separate if it leaves the version alone. Policy that comes with a version goes back with it, except
+/// for ``keepingProtections(of:in:)``.
 package enum StandingPolicy {
     /// Options that are valid only together, so that a change of one carries all of them.
     private static let groups: [[String]] = [
@@ -11,11 +12,12 @@ package enum StandingPolicy {
     package static func restoring(_ revision: ServiceSpec, before later: [ServiceSpec]) -> ServiceSpec {
         // With the same version, the policy is what the user wants back.
         guard let current = later.last, !isSameVersion(revision, current) else { return revision }
-        return zip([revision] + later, later).reduce(revision) { restored, update in
+        let result: ServiceSpec = zip([revision] + later, later).reduce(revision) { restored, update in
             guard isSameVersion(update.0, update.1) else { return restored }
             let next: ServiceSpec = carry(from: update.0, to: update.1, into: restored)
             return OptionValidation.problem(of: next, replacing: restored) == nil ? next : restored
         }
+        return keepingProtections(of: current, in: result)
     }
 
     package static func isSameVersion(_ first: ServiceSpec, _ second: ServiceSpec) -> Bool {

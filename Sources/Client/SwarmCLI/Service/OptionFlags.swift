@@ -8,7 +8,7 @@ enum OptionFlags {
             let kind = FlagKind(
                 row.syntax.name, isSwitch: row.syntax.form == .toggle, isRepeatable: row.syntax.form == .list
             ) { text throws(SwarmError) in
-                if !text.isEmpty { try row.check(text) }
+                if !text.isEmpty, !row.isSwitchedOff(by: text) { try row.check(text) }
             }
             let showsDefault = showsDefaults && !kind.isSwitch && !row.defaultText.isEmpty
             return Flag(row.flag, kind, row.help, default: showsDefault ? row.defaultText : nil)
@@ -19,7 +19,7 @@ enum OptionFlags {
     /// What completion offers for a label: each option's key, followed by `suffix`.
     static func labelKeys(suffix: String) -> FlagValues { .words(ServiceOptionTable.rows.map { $0.label + suffix }) }
 
-    /// The labels with the flags applied. An empty value removes its label.
+    /// The labels with the flags applied. An empty value removes its label, as `off` does for a protection.
     ///
     /// `labelFlag` names the flag that sets labels directly, which must not contradict an option's flag.
     static func apply(
@@ -38,7 +38,7 @@ enum OptionFlags {
             if !value.isEmpty, flags.list("label-rm").contains(row.label) {
                 throw conflict(row, value, "--label-rm \(row.label)")
             }
-            labels[row.label] = value.isEmpty ? nil : value
+            labels[row.label] = value.isEmpty || row.isSwitchedOff(by: value) ? nil : value
         }
         return try GPUOption.apply(flags, to: labels)
     }

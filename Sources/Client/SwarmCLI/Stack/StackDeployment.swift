@@ -375,7 +375,8 @@ struct StackDeployment {
         return StackRequest(
             key: key, spec: spec, old: old, isReplaced: isReplaced, auth: auth, client: client,
             console: invocation.console, skipsCanary: intent.skipsCanaries,
-            consent: StackPreflight.consent(for: intent, invocation))
+            consent: StackPreflight.consent(for: intent, invocation),
+            sources: intent.specs.services.first { $0.spec.name == name }?.protectionSources ?? [:])
     }
 
     // MARK: What no file names

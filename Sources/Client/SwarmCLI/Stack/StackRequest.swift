@@ -14,6 +14,8 @@ struct StackRequest: Sendable {
     var skipsCanary = false
     /// What the request says about harm to data.
     var consent: Query = [:]
+    /// The protections that the file sets.
+    var sources: ProtectionSources = [:]
     /// Whether the service is only removed.
     var isRemoval: Bool = false
     /// Whether the spec is the present one without some ports.
@@ -41,7 +43,7 @@ struct StackRequest: Sendable {
                 let later: [String] = skipsCanary ? try await RolloutVerbs.skipNewCanary(after: old, client) : []
                 for warning in later where !warnings.contains(warning) { console.complain(warning) }
             } else {
-                for warning in try await client.createService(spec, query: consent, registryAuth: auth).warnings {
+                for warning in try await client.createService(completeSpec, query: query, registryAuth: auth).warnings {
                     console.complain(warning)
                 }
             }
@@ -51,9 +53,28 @@ struct StackRequest: Sendable {
         }
     }
 
-    private func update(_ old: Service) async throws(SwarmError) -> [String] {
-        var (seen, spec) = (old, spec)
+    private var query: Query {
         var query: Query = consent
+        for (parameter, source) in ProtectionSource.parameters {
+            let names: [String] = sources.filter { $0.value == source }.keys.sorted()
+            if !names.isEmpty { query.append(parameter, names.joined(separator: ",")) }
+        }
+        return query
+    }
+
+    /// The plan has decided which protections stay. A spec that names its runtime tells the swarm to add none.
+    private var completeSpec: ServiceSpec {
+        guard sources.isEmpty, [spec, old?.spec].contains(where: { $0?.options.protections.isEmpty == false }) else {
+            return spec
+        }
+        var complete: ServiceSpec = spec
+        complete.writeOutTaskDefaults()
+        return complete
+    }
+
+    private func update(_ old: Service) async throws(SwarmError) -> [String] {
+        var (seen, spec) = (old, completeSpec)
+        var query: Query = query
         if auth == nil { query.append("registryAuthFrom", "spec") }
         return try await VersionedWrite.run(
             from: old,

@@ -3,7 +3,7 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// No protection ends unless a request ends it, and that request gets a warning. An abort is never refused.
+/// No protection ends unless a request ends it. An abort is never refused.
 enum ProtectionCheck {
     /// Only an update that changes nothing else sets these values, so they show that a policy is a standing one.
     static let standing: [(key: String, value: String)] = [
@@ -27,15 +27,8 @@ enum ProtectionCheck {
         case .failure(let error):
             if isAbort { throw Violation(text: "the abort of \(old.spec.name) is refused: \(error)") }
         case .success(let outcome):
-            var warnings: [String] = []
-            if case .created(_, let texts) = outcome.response { warnings = texts }
-            for case .update(.service(let new)) in outcome.actions where new.id == id {
-                if isAbort { try checkKept(from: old.spec, to: new.spec) }
-                for key in standing.map(\.key) + ["persist.file"]
-                where old.spec[option: key] != nil && new.spec[option: key] == nil {
-                    guard !warnings.contains(where: { $0.contains(key) }) else { continue }
-                    throw Violation(text: "an update of \(old.spec.name) ends \(key) without a warning")
-                }
+            for case .update(.service(let new)) in outcome.actions where new.id == id && isAbort {
+                try checkKept(from: old.spec, to: new.spec)
             }
         }
     }

@@ -5,7 +5,7 @@ import SwarmModel
 
 /// The steps that complete or refuse what a request is about to store, in the order in which they run.
 enum OutcomeCheck: CaseIterable {
-    case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots, lostRestrictions
+    case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots
     case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity, logDriver
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
@@ -42,7 +42,6 @@ enum OutcomeCheck: CaseIterable {
             }
         case .volumes: try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
         case .stickySlots: try SlotRetention(store: store).apply(to: &outcome)
-        case .lostRestrictions: outcome.warn(LostRestrictions.warnings(for: outcome.actions, in: store))
         case .egress: try outcome.review { EgressCheck(store: store).apply(to: &$0) }
         case .failover: try outcome.review { FailoverCheck(store: store, principal: principal).apply(to: &$0) }
         case .secretVariables:

@@ -27,7 +27,7 @@ extension RequestHandler {
         service.endpoint = Endpoint()
         service.registryAuth = LoginScope.bind(auth, to: spec)
         service.chooseInterfaceOrder(after: nil)
-        service.recordChange(after: nil, by: principal.author, at: time)
+        service.recordChange(after: nil, by: principal.author, at: time, sources: principal.protectionSources)
         if spec.mode.replicatedJob != nil || spec.mode.globalJob != nil {
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 0), lastExecution: time)
         }
@@ -82,7 +82,10 @@ extension RequestHandler {
         var updated = try CanaryTransition(old: service, store: store, time: time)
             .service(with: spec, registryAuth: auth, action: action == .retry ? nil : action)
         updated.chooseInterfaceOrder(after: service.spec)
-        updated.recordChange(after: service, by: principal.author, at: time)
+        if let previous = updated.previousSpec, !previous.hasSameTasks(as: updated.spec) {
+            updated.previousSpec = StandingPolicy.keepingProtections(of: updated.spec, in: previous)
+        }
+        updated.recordChange(after: service, by: principal.author, at: time, sources: principal.protectionSources)
         return Outcome(actions: [.update(.service(updated))], response: .done)
     }
 

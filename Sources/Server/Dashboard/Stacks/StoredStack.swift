@@ -45,8 +45,9 @@ struct StoredStack {
     func summary(networks: [Network]) -> JSONValue {
         var live: StackState = state
         live.networks = networks
-        let changes: [StackPlan.Change] =
-            Self.decode(Revision.self, revisions.last?.spec.data).map { StackPlan($0.specs, over: live).changes } ?? []
+        var specs: StackSpecs? = Self.decode(Revision.self, revisions.last?.spec.data)?.specs
+        specs?.keepProtections(of: state.services, after: nil, isRevision: true)
+        let changes: [StackPlan.Change] = specs.map { StackPlan($0, over: live).changes } ?? []
         var summary: JSONValue = ["Name": .string(name), "Services": .integer(Int64(state.services.count))]
         summary["Drift"] = list(changes.filter { $0.kind == .service && $0.action != .keep }.map(\.name))
         if let newest = revisions.last { summary["Revision"] = describe(newest) }

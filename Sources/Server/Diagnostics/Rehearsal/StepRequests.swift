@@ -39,7 +39,8 @@ extension RehearsalRequest.Step {
             spec.data = Self.placeholder
             return .createConfig(spec)
         case .service(let asked):
-            let spec: ServiceSpec = Self.withFileIDs(asked, in: store, for: principal)
+            var spec: ServiceSpec = Self.withFileIDs(asked, in: store, for: principal)
+            _ = spec.takeSwitchedOff(stored: service(spec.name)?.spec)
             guard let old = service(spec.name) else { return .createService(spec, registryAuth: nil) }
             return .updateService(id: old.id, version: old.version.index, spec, ServiceUpdateOptions())
         case .rollBackService(let name):

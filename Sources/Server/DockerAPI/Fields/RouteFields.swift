@@ -102,7 +102,9 @@ struct RouteFields: Sendable {
     private static let swarm: [([String], RouteFields)] = [
         (
             ["POST /services/create", "POST /services/{id}/update"],
-            body(.service, query: "version registryAuthFrom rollback \(DataConsent.parameter)", .list)
+            body(
+                .service, query: "version registryAuthFrom rollback fileLabels fileKeys \(DataConsent.parameter)", .list
+            )
         ),
         (["GET /services/{id}"], query("insertDefaults")),
         (["POST /secrets/create", "POST /secrets/{id}/update"], body(.secret, query: "version")),

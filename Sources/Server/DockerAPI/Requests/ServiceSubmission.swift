@@ -7,18 +7,28 @@ import SwarmNode
 
 extension ControlPlane {
     /// Submits a client's creation, update or rollback of a service, unless it harms data without consent.
-    func submit(_ change: ControlRequest, for request: Request) async throws -> ControlResponse {
+    func submit(_ asked: ControlRequest, for request: Request) async throws -> ControlResponse {
         let text: String? = request.value(DataConsent.parameter)
         let consent: DataConsent? = text.flatMap(DataConsent.init)
         guard text == nil || consent != nil else {
             throw SwarmError(.invalidArgument, "invalid \(DataConsent.parameter): use accept or refuse")
         }
         let store: ObjectStore = await snapshot()
+        let (change, protected): (ControlRequest, ProtectedSpec?) = ProtectedSpec.completing(asked, request, in: store)
         let gate = DataGate(change, consent: consent, as: request.principal, in: store)
         let names: [String] = gate.volumes
         let found: VolumeContents =
             names.isEmpty ? VolumeContents() : await contents(ofVolumes: names, for: request.principal)
         if let refusal = gate.refusal(given: found) { throw APIError(.preconditionFailed, refusal) }
-        return try await submit(DataGate.forLeader(change, in: store), as: request.principal)
+        let response: ControlResponse
+        do throws(SwarmError) {
+            response = try await submit(
+                DataGate.forLeader(change, in: store), as: protected?.principal ?? request.principal)
+        } catch {
+            throw protected?.explaining(error) ?? error
+        }
+        guard let notice = protected?.notice else { return response }
+        guard case .created(let id, let warnings) = response else { return .created("", warnings: [notice]) }
+        return .created(id, warnings: [notice] + warnings)
     }
 }

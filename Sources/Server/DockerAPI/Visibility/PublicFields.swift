@@ -24,7 +24,7 @@ enum PublicFields {
         (NodeStatus.self, "State Message Addr"),
         (ManagerStatus.self, "Leader Reachability Addr"),
 
-        (Service.self, "\(metadata) PreviousSpec Endpoint UpdateStatus ServiceStatus JobStatus"),
+        (Service.self, "\(metadata) PreviousSpec Endpoint UpdateStatus ServiceStatus JobStatus ProtectionSources"),
         (Endpoint.self, "Spec Ports VirtualIPs"),
         (EndpointVirtualIP.self, "NetworkID Addr"),
         (UpdateStatus.self, "State StartedAt CompletedAt Message Reason"),
