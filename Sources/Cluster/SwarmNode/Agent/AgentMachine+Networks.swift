@@ -179,6 +179,7 @@ extension AgentMachine {
         }
         let limit = EgressLimit(task, isClosed: sidecars.hasEndedVPN(id, in: self))
         entry.sandbox?.egressLimit = limit
+        entry.sandbox?.reachesMetadata = task.imposedRules?.closesMetadata != true
         guard task.quarantine == nil else {
             // The resolver forwards from outside the container, so it would be a way out.
             entry.scope = ResolverScope(networks: [], forwardsUpstream: false)

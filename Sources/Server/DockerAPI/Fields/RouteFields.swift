@@ -117,7 +117,8 @@ struct RouteFields: Sendable {
         (["POST /swarm/join"], body(.swarmJoin)),
         (["POST /swarm/unlock"], body(.swarmUnlock)),
         (["POST /nodes/{id}/update"], body(.node, query: "version")),
-        (["POST /swarm/leave", "DELETE /nodes/{id}", "DELETE /volumes/{name}"], query("force")),
+        (["POST /swarm/leave", "DELETE /volumes/{name}"], query("force")),
+        (["DELETE /nodes/{id}"], query("force wiped")),
     ]
 
     private static let lists: [([String], RouteFields)] = [

@@ -1,6 +1,6 @@
 """The refusal of a cloud's metadata service, on the cluster of network-policy.sh.
 
-Nothing is sent to a metadata address. While a daemon is stopped, its sets get two addresses of the cluster's own client.
+Nothing is sent to a metadata address. While a daemon is stopped, its sets get two addresses of the cluster's client.
 """
 
 import json
@@ -27,18 +27,19 @@ def networks(node):
     """The namespaces that have a route out."""
     holder = Path(os.environ["CLUSTER_DIR"], f"n{node}/holder.pid").read_text().strip()
     paths = Path(f"/proc/{holder}/root/run/swarmd/network/networks").iterdir()
-    return {path.name: place for path in paths if "swarm_gateway" in (place := Place(path.name, path)).run("nft", "list tables")}
+    places = (Place(path.name, path) for path in paths)
+    return [place for place in places if "swarm_gateway" in place.run("nft", "list tables")]
 
 
 def granted(node):
-    chains = (place.run("nft", "list chain inet swarm_gateway to_metadata") for place in networks(node).values())
+    chains = (place.run("nft", "list chain inet swarm_gateway to_metadata") for place in networks(node))
     return {bytes.fromhex(mac.replace(":", "")) for chain in chains for mac in re.findall(r"(?:\w\w:){5}\w\w", chain)}
 
 
 @contextmanager
 def stand_in():
     cluster("stop", 2)
-    for place in networks(2).values():
+    for place in networks(2):
         assert "169.254.169.254" in place.run("nft", "list set inet swarm_gateway metadata4")
         for name, address in (("metadata4", STAND_IN), ("metadata6", STAND_IN6)):
             place.run("nft", f"add element inet swarm_gateway {name} {{ {address} }}")
@@ -74,7 +75,8 @@ with stand_in():
     with outside.open(socket.AF_INET) as probe:
         probe.bind((STAND_IN, 0))
         probe.connect(("198.18.0.12", 8080))
-    router = bytes.fromhex(json.loads(plain.run("ip", "-j", "neigh", "show", "10.77.0.1"))[0]["lladdr"].replace(":", ""))
+    (gateway,) = json.loads(plain.run("ip", "-j", "neigh", "show", "10.77.0.1"))
+    router = bytes.fromhex(gateway["lladdr"].replace(":", ""))
     for task, expected in ((cloud, b"x"), (plain, b"")):
         with task.frames() as sender:
             sender.send(router + cloud.mac + udp_packet(task.ip, STAND_IN, 5353, b"x"))
