@@ -164,6 +164,21 @@ restore_backup() {
   if has_safeguards; then check_safeguards; fi
 }
 
+is_walled() { ! cluster client curl -s -m 2 http://198.18.0.11:8081; }
+open_behind_firewall() {
+  step "a published port that the firewall closes"
+  DAEMON_ARGS=$(tls_flags) boot "$fixture/log.tar.gz"
+  cluster run 1 iptables -A INPUT -p tcp --dport 8081 -j DROP
+  eventually 60 "the port among the pending changes" reports /swarmd/features '.PendingChanges | tostring | contains("8081/tcp")'
+  ctl node rm --force node3 >/dev/null
+  eventually 60 "the port before the confirmation" serves http://198.18.0.11:8081 "release 2"
+  has_level "$floor_level" || fail "the level has risen without a confirmation"
+  ctl swarm features --confirm >/dev/null
+  eventually 30 "the port to close" is_walled
+  cluster run 1 iptables -F INPUT
+  eventually 30 "the port to open" serves http://198.18.0.11:8081 "release 2"
+}
+
 notes_held_rules() { { ctl doctor || true; } | finds DOCKER-USER; }
 open_worker() {
   step "a worker without a manager"
@@ -194,6 +209,7 @@ for release in ${RELEASES:-0.5 0.4 0.3 0.2}; do
     $open
     check_level
   done
+  if has_safeguards; then open_behind_firewall; fi
   open_worker
 done
 

@@ -76,6 +76,8 @@ struct ChainWalk {
                 switch match {
                 case .numbers(let field, let set): step.box[field].formIntersection(set)
                 case .not(.numbers(let field, let set)): step.box[field].subtract(set)
+                case .originalDestination(let set): step.box.destination.formIntersection(set)
+                case .not(.originalDestination(let set)): step.box.destination.subtract(set)
                 case .rate, .not(.rate): step.hasRate = true
                 default: step.hasUnknown = true
                 }

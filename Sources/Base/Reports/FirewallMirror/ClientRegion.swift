@@ -53,6 +53,12 @@ package struct ClientRegion: Sendable, Hashable {
             }.map(\.source))
     }
 
+    func filter(_ isIncluded: (Box) -> Bool) -> ClientRegion {
+        var region = ClientRegion()
+        region.boxes = boxes.filter(isIncluded)
+        return region
+    }
+
     mutating func formUnion(_ other: ClientRegion) { for box in other.boxes { insert(box) } }
 
     func intersection(_ other: Box) -> ClientRegion {

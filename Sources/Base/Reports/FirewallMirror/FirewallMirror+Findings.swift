@@ -20,7 +20,7 @@ extension FirewallMirror {
             return covered.map {
                 .note(
                     .firewall, (isHeld ? "in a swarm of feature level 18, " : "") + restriction.effect(on: $0),
-                    remedy: "if they need that published port, \(restriction.remedy(for: $0))")
+                    remedy: "if clients need that published port, \(restriction.remedy(for: $0))")
             }
         }
     }

@@ -64,18 +64,16 @@ struct PortJudgement {
                     ClientRegion.Box(), chain.packet(to: port, isIPv6: isIPv6, on: link), through: chain.name,
                     of: chain.firewall, isLenient: isLenient)
                 if walk.isUnsure { results[index].isUnsure = true }
-                // Rules for broadcasts and for forged sources concern no client.
-                var region = ClientRegion()
-                for box in walk.refused.boxes
-                where !box.source.isDisjoint(space.unicast) && !box.destination.isDisjoint(space.unicast) {
-                    region.formUnion(ClientRegion(box))
-                }
-                return region
+                return walk.refused
+            }
+            // Rules for broadcasts and for forged sources concern no client.
+            func relevant(_ region: ClientRegion, to clients: NumberSet) -> ClientRegion {
+                region.filter { !$0.source.isDisjoint(clients) && !$0.destination.isDisjoint(space.unicast) }
             }
             let exempt = refused(isLenient: !isNamed)
             let other = isNamed || Self.webPorts.contains(port.number) ? exempt : refused(isLenient: false)
-            results[index].refusal.regions[.private, default: []].append(exempt)
-            results[index].refusal.regions[.public, default: []].append(other)
+            results[index].refusal.regions[.private, default: []].append(relevant(exempt, to: space.unicast))
+            results[index].refusal.regions[.public, default: []].append(relevant(other, to: space.clients(.public)))
         }
     }
 

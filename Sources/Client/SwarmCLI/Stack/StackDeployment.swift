@@ -91,6 +91,7 @@ struct StackDeployment {
             throw CommandFailure(account.words(stack, error.description + closedPorts), status: 1)
         }
         try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
+        await StackFirewalls.report(on: intent.specs, invocation)
         if waits { try await StackAddresses.report(on: intent, verdicts, invocation) }
     }
 

@@ -27,6 +27,6 @@ enum HeldPorts {
     ) -> PendingChange {
         PendingChange(
             subject: subject, text: "\(subject) follows the firewall: \(place)\(restriction.effect(on: port))",
-            remedy: "if they need that port, \(restriction.remedy(for: port)) there")
+            remedy: "if clients need that port, \(restriction.remedy(for: port)) there")
     }
 }

@@ -7,6 +7,7 @@ import SwarmModel
 enum OutcomeCheck: CaseIterable {
     case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots
     case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity, logDriver
+    case closedPorts
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -51,6 +52,10 @@ enum OutcomeCheck: CaseIterable {
             }
         case .priority: try outcome.review { TaskPriority.warnings(of: $0.spec, was: store.services[$0.id]?.spec) }
         case .logDriver: try outcome.review { LogDriverCheck.warnings(of: $0.spec, in: store.cluster?.spec) }
+        case .closedPorts:
+            try outcome.review {
+                $0.spec.endpointSpec?.ports?.isEmpty == false ? ClosedPorts(store.nodes.sorted).warnings(about: $0) : []
+            }
         case .oneOff:
             try outcome.review { service throws(SwarmError) in
                 try OneOffCheck(store: store).check(service)

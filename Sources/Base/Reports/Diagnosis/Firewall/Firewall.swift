@@ -42,6 +42,8 @@ package struct Firewall: Sendable {
         case port([ClosedRange<UInt16>])
         /// Addresses are those of the family that the table or another condition of the rule requires.
         case numbers(Field, NumberSet)
+        /// The destination before NAT. For a translated packet, it is taken to be the address that the client called.
+        case originalDestination(NumberSet)
         case family(isIPv6: Bool)
         case destinationType(Set<String>)
         /// Names of interfaces, in which a final `*` stands for any suffix.
@@ -66,6 +68,7 @@ package struct Firewall: Sendable {
             case .transport(let names): names.contains(packet.port.transport)
             case .port(let ranges): ranges.contains { $0.contains(packet.port.number) }
             case .numbers(.source, let set): packet.source.map { set.contains(UInt128($0.value)) }
+            case .originalDestination: packet.isTranslated ? true : nil
             case .family(let isIPv6): packet.isIPv6 == isIPv6
             case .destinationType(let types): packet.destinationType.map(types.contains)
             case .input(let patterns): packet.input.map { name in patterns.contains { Self.isInterface(name, $0) } }

@@ -106,6 +106,7 @@ package enum IPTablesListing {
         case "-p", "--ctproto": return .transport([Firewall.transport(named: value)])
         case "-s", "--src-range", "--ctorigsrc": return match(NumberSet(addresses: value), "src")
         case "-d", "--dst-range": return match(NumberSet(addresses: value), "dst")
+        case "--ctorigdst": return NumberSet(addresses: value).map { .originalDestination($0) } ?? .unknown
         case "-i": return .input([interface])
         case "-o": return .output([interface])
         case "--ctstate", "--state": return .state(Set(items.map { $0.lowercased() }))

@@ -61,7 +61,8 @@ struct NFTablesMatch {
         case "direction": return .constant(words.contains("original"))
         case "pkttype": return .constant(words.contains("host") || words.contains("unicast"))
         case "saddr", "ip saddr", "ip6 saddr": return addresses.map { .numbers(.source, $0) } ?? .unknown
-        case "daddr", "ip daddr", "ip6 daddr": return addresses.map { .numbers(.destination, $0) } ?? .unknown
+        case "ip daddr", "ip6 daddr": return addresses.map { .originalDestination($0) } ?? .unknown
+        case "daddr": return addresses.map { .numbers(.destination, $0) } ?? .unknown
         default: return .unknown
         }
     }
