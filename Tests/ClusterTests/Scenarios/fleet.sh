@@ -102,11 +102,17 @@ cluster client sh -c 'until [ -e "$0" ]; do
   "$home/stop" 2>"$home/requests" &
 load=$!
 before_dpkg "$failing" false
-refused "stopped at server$failing" upgrade
+upgrade --backup-dir "$home/backups" >"$home/output" 2>&1 && fail "the upgrade did not fail"
+finds "stopped at server$failing" "$home/output" || fail "$(cat "$home/output")"
+kept=("$home"/backups/*)
+is "the last line" "Kept until the upgrade succeeds: ${kept[0]} and ${kept[1]}." "$(tail -1 "$home/output")"
+cp -r "$home/backups" "$home/copies"
+touch "$home/backups/own.backup"
 is "the failed node and the worker" "$version+git1.old $version+git1.old" \
   "$(ctl node inspect --format '{{.Description.Engine.SwarmdVersion}}' "server$failing" server4 | xargs)"
 before_dpkg "$failing" true
-upgrade --backup-dir "$home/backups" | tee "$home/output"
+upgrade --backup-dir "$home/backups"
+is "the files after success" own.backup "$(ls "$home/backups")"
 touch "$home/stop"
 wait $load
 is "the versions" "$version+git2.new" "$(ctl node ls --format '{{.EngineVersion}}' | sort -u)"
@@ -120,7 +126,7 @@ cluster ctl 4 swarm leave >/dev/null
 add --package next.deb root@server4 | finds 'ready as the worker'
 
 echo "== the backup opens with its passphrase (at $SECONDS s)"
-backup=$(grep -o '/[^ ]*\.backup' "$home/output")
+backup=$home/copies/${kept[0]##*/}
 cluster ctl 4 swarm leave >/dev/null
 cluster cut 4
 cluster ctl 4 swarm restore --passphrase-file "${backup%.backup}.passphrase" "$backup" >/dev/null

@@ -33,7 +33,7 @@ struct SwarmUpgrade: Sendable {
         var chosen: Set<ObjectID> = []
         for argument in invocation.arguments { chosen.insert(try await client.node(argument).id) }
         let nodes: [Node] = all.filter { chosen.isEmpty || chosen.contains($0.id) }
-        var (remaining, unfinished): (Set<ObjectID>, Set<ObjectID>) = try await check(nodes)
+        let (remaining, unfinished): (Set<ObjectID>, Set<ObjectID>) = try await check(nodes)
         guard !remaining.isEmpty else { return invocation.console.print("Nothing to upgrade.") }
         let managers: [ObjectID] = all.filter { $0.managerStatus != nil }.map(\.id)
         if managers.count < 3, !remaining.isDisjoint(with: managers) {
@@ -43,9 +43,19 @@ struct SwarmUpgrade: Sendable {
         guard !invocation.isOn("dry-run") else { return }
         let cluster: Cluster = try await client.cluster()
         let unlockKey: String? = cluster.isAutolocked ? try await client.unlockKey() : nil
-        do { try await UpgradeBackup.write(of: cluster, invocation) } catch {
+        let backup: UpgradeBackup
+        do { backup = try await UpgradeBackup.write(of: cluster, for: package.version, invocation) } catch {
             throw CommandFailure("cannot back up the swarm: \(FleetWait.text(of: error))\nNothing was changed.")
         }
+        do {
+            let isComplete = try await upgrade(remaining, unfinished: unfinished, unlockKey: unlockKey)
+            backup.remove(isComplete: isComplete, invocation.console)
+        } catch { throw CommandFailure("\(FleetWait.text(of: error))\n\(backup.advice)") }
+    }
+
+    /// Returns whether every node of the swarm then runs the package.
+    private func upgrade(_ nodes: Set<ObjectID>, unfinished: Set<ObjectID>, unlockKey: String?) async throws -> Bool {
+        var remaining = nodes
         while true {
             // The leader may have changed.
             let current: [Node] = try await wait.retry { try await client.nodes() }
@@ -54,7 +64,7 @@ struct SwarmUpgrade: Sendable {
                 let count: Int = current.count { UpgradeOrder.version(of: $0) == package.version }
                 invocation.console.print("\(count) of \(current.count) nodes run \(package.version).")
                 (try? await SwarmLevel.read(from: client))?.warn(on: invocation.console)
-                return
+                return count == current.count
             }
             remaining.remove(node.id)
             do { try await connect(to: node) { try await upgrade(node, on: $0, unlockKey: unlockKey) } } catch {
