@@ -18,7 +18,7 @@ package struct Project: Sendable {
     var usedVariables: Set<String> = []
     /// The paths of the stack files and files of variables that were read.
     var pathsRead: Set<String> = []
-    /// The paths of the files of variables among them.
+    /// The paths of the files of variables, also of those that no active service names.
     var variableFiles: Set<String> = []
 
     /// What the specification calls the stack's name among a file's variables.
@@ -26,6 +26,11 @@ package struct Project: Sendable {
 
     /// The stack's name as far as files and environment tell.
     package var name: String? { dialect == .docker ? nil : variables[Self.nameVariable] }
+
+    /// The paths of the files that hold variables or the content of secrets.
+    var privateFiles: Set<String> {
+        variableFiles.union((document["secrets"]?.entries ?? []).compactMap { $0.value["file"]?.string })
+    }
 
     /// The project as `docker stack config` prints it.
     package var rendered: String { StackWriter.write(document, dialect: dialect) }

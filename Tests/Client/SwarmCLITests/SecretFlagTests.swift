@@ -29,7 +29,7 @@ struct SecretFlagTests {
         #expect(build.options.secrets.values == ["a": []] && build.warnings.count == 1)
     }
 
-    @Test func `a file keeps its bytes, and is warned of while the context includes it`() throws {
+    @Test func `a file keeps its bytes, and stays out of the context`() throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -38,8 +38,13 @@ struct SecretFlagTests {
         var build = BuildClient(context: folder.path, options: BuildOptions())
         try SecretFlag("id=a,src=\(folder.path)/./key", environment: [:]).add(to: &build, environment: [:])
         #expect(build.options.secrets.values == ["a": bytes])
-        #expect(try build.exposedSecrets().count == 1)
-        try Data("key\n".utf8).write(to: folder.appendingPathComponent(".dockerignore"))
-        #expect(try build.exposedSecrets().isEmpty)
+        #expect(try build.contextSecrets(architecture: "amd64").omitted == ["key"])
+        try FileManager.default.createSymbolicLink(atPath: folder.path + "/link", withDestinationPath: "key")
+        (build.secretFiles, build.privateFiles) = (
+            [:], [folder.path + "/link", folder.path + "/missing", "/etc/passwd"]
+        )
+        #expect(try build.contextSecrets(architecture: "amd64").omitted == ["key", "link"])
+        try Data("FROM scratch\nCOPY link /\n".utf8).write(to: folder.appendingPathComponent("Containerfile"))
+        #expect(try build.contextSecrets(architecture: "amd64").omitted.isEmpty)
     }
 }

@@ -95,12 +95,16 @@ package struct StackLoader {
         }
         loader.findings.add(StrayOptions.warnings(document, written: written))
         loader.noteOptions()
+        // Those of a service whose profile is not active have not been read.
+        let envFiles = (written["services"]?.entries ?? []).flatMap { $0.value["env_file"]?.list ?? [] }
+            .compactMap { $0.string ?? $0["path"]?.string }
+            .map { FilePath.resolve($0, from: directory, home: options.home) }
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
             warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
             buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables,
             usedVariables: loader.usedVariables, pathsRead: loader.pathsRead,
-            variableFiles: Set(loader.variableFileBytes.keys))
+            variableFiles: Set(loader.variableFileBytes.keys).union(envFiles))
     }
 
     private var notices: [String] {

@@ -12,6 +12,8 @@ package struct StackBuild: Sendable, Equatable {
     package var sharedMemory: String?
     /// The files that its secrets were read from, by ID.
     package var secretFiles: [String: String] = [:]
+    /// The files of the stack's secrets and variables.
+    package var privateFiles: Set<String> = []
     package var options = BuildOptions()
 
     static let supported: Set = [
@@ -80,6 +82,7 @@ extension Project {
             if case .named(let key) = build.options.network, let network = document["networks"]?[key] {
                 build.options.network = .named(network["name"]?.string ?? "\(stack)_\(key)")
             }
+            build.privateFiles = privateFiles
             addSecrets(value["secrets"], to: &build, from: files, variableBytes, &findings)
             builds.append(build)
         }

@@ -15,6 +15,10 @@ struct BuildClient {
     var dockerfileText: String?
     /// The files that secrets were read from, by ID.
     var secretFiles: [String: String] = [:]
+    /// The files of a stack's secrets and variables.
+    var privateFiles: Set<String> = []
+    /// The files of the context that are not sent.
+    var omitted: Set<String> = []
     var warnings: [String] = []
     /// Takes the place of the disk.
     var uploaded: UploadedFiles?
@@ -93,7 +97,7 @@ struct BuildClient {
             bytes += Self.entries(ofDockerfile: text)
             options.dockerfile = BuildOptions.addedDockerfile
         }
-        bytes += try context.archive()
+        bytes += try context.archive(without: omitted)
         let body = AsyncThrowingStream<ByteBuffer, any Error> {
             $0.yield(ByteBuffer(bytes: bytes))
             $0.finish()
@@ -115,25 +119,7 @@ struct BuildClient {
         }
     }
 
-    /// A warning for each secret whose file is sent with the context, as it is in Docker.
-    func exposedSecrets() throws -> [String] {
-        guard !secretFiles.isEmpty, !GitSource.isRemote(context) else { return [] }
-        let rules: IgnoreRules =
-            try uploaded.map { try UploadedContext(context, options, in: $0).rules } ?? ignoreRules()
-        func resolved(_ path: String) -> [Substring] {
-            (uploaded == nil ? StackDisk().resolved(path) : UploadedFiles.name(of: path)).split(separator: "/")
-        }
-        let root = resolved(context)
-        return secretFiles.sorted { $0.key < $1.key }.compactMap { id, file in
-            let parts = resolved(file)
-            let name = parts.dropFirst(root.count).joined(separator: "/")
-            guard parts.starts(with: root), !rules.excludes(name) else { return nil }
-            return "the file of build secret \(id) is part of the build context, so COPY can put it into the image: "
-                + "add \(name) to .dockerignore"
-        }
-    }
-
-    private func ignoreRules() throws -> IgnoreRules {
+    func ignoreRules() throws -> IgnoreRules {
         let names = IgnoreRules.fileNames(dockerfile: options.dockerfile, usesBuilderImage: options.builderImage != nil)
         let file = names.map { $0.hasPrefix("/") ? $0 : context + "/" + $0 }.first { LocalFile.isPlain($0) == true }
         return IgnoreRules(try file.map(TextFile.read) ?? "")
@@ -142,7 +128,8 @@ struct BuildClient {
     private func archive() throws -> TarSource {
         let rules = try ignoreRules()
         let source = try TarSource(context + "/.", named: "", keepsOwners: false, keepsHardLinks: true) { name in
-            !rules.excludes(name) ? .take : rules.mayInclude(below: name) ? .lookInside : .leave
+            omitted.contains(name)
+                ? .leave : !rules.excludes(name) ? .take : rules.mayInclude(below: name) ? .lookInside : .leave
         }
         guard source.sizeBytes <= BuildOptions.maximumContextBytes else { throw BuildOptions.contextTooLarge }
         return source
@@ -167,17 +154,24 @@ struct BuildClient {
         return query
     }
 
+    static func architecture(of client: EngineClient) async -> String {
+        (try? await client.json("/version"))?["Arch"]?.text ?? MachineArchitecture.imageName
+    }
+
+    /// The daemon reports what is wrong with the Dockerfile.
+    static func plan(of dockerfile: String?, _ options: BuildOptions, _ architecture: String) -> BuildPlan? {
+        dockerfile.flatMap {
+            try? BuildPlan(
+                Dockerfile($0), arguments: options.arguments, target: options.target, architecture: architecture)
+        }
+    }
+
     /// The user's logins for the registries of the base images, and for no others.
     private static func logins(
         _ options: BuildOptions, _ dockerfile: String?, _ client: EngineClient
     ) async -> [(String, String)] {
         // The base images can depend on the daemon's architecture, which need not be the client's.
-        let architecture: String = (try? await client.json("/version"))?["Arch"]?.text ?? MachineArchitecture.imageName
-        // The daemon reports what is wrong with the Dockerfile.
-        let plan = dockerfile.flatMap {
-            try? BuildPlan(
-                Dockerfile($0), arguments: options.arguments, target: options.target, architecture: architecture)
-        }
+        let plan = Self.plan(of: dockerfile, options, await architecture(of: client))
         var logins: [String: JSONValue] = [:]
         for image in (plan?.images ?? []) + [options.builderImage].compactMap(\.self) {
             guard let server = ImageReferenceParts(image)?.server, let header = RegistryLogin.header(for: image),

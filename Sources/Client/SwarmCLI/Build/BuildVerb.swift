@@ -94,10 +94,14 @@ extension BuildClient {
     func run(
         _ client: EngineClient, isQuiet: Bool, _ console: Console, show: (String) -> Void
     ) async throws -> (id: String, digest: String) {
-        for warning in try warnings + exposedSecrets() { console.complain(warning) }
+        let secrets =
+            mayHoldSecrets ? try contextSecrets(architecture: await Self.architecture(of: client)) : ContextSecrets()
+        for warning in warnings + secrets.notices { console.complain(warning) }
+        var build = self
+        build.omitted = secrets.omitted
         var kept: [UInt8] = []
         do {
-            return try await run(client) { text in
+            return try await build.run(client) { text in
                 if isQuiet { kept = (kept + text.utf8).suffix(Self.maximumKeptBytes) } else { show(text) }
             }
         } catch {

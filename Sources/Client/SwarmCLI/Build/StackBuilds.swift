@@ -21,6 +21,7 @@ enum StackBuilds {
             var client = BuildClient(
                 context: context(of: build, invocation), options: build.options, dockerfileText: build.inlineDockerfile)
             (client.secretFiles, client.uploaded) = (build.secretFiles, invocation.hosted?.files)
+            client.privateFiles = build.privateFiles
             client.options.sharedMemoryBytes = try build.sharedMemory.map(ByteCount.flag.parse)
             if !isQuiet { console.writeError(bytes: Array("Building \(name.printable)\n".utf8)) }
             let digest: String

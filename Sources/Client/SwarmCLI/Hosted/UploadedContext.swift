@@ -26,9 +26,10 @@ struct UploadedContext {
     }
 
     /// A browser sends no modes, so scripts and programs are recognized by their first bytes.
-    func archive() throws -> [UInt8] {
+    func archive(without omitted: Set<String> = []) throws -> [UInt8] {
         var (bytes, folders): ([UInt8], Set<String>) = ([], [])
-        for (name, content) in files.sorted(by: { $0.key < $1.key }) where !rules.excludes(name) {
+        for (name, content) in files.sorted(by: { $0.key < $1.key })
+        where !rules.excludes(name) && !omitted.contains(name) {
             guard content.count <= StackLimits.fileBytesMax else {
                 throw CommandFailure(
                     "the file \(name) is too large: at most \(StackLimits.fileBytesMax) bytes are sent. Use swarmctl"
