@@ -80,7 +80,7 @@ package struct TaskTemplate: Sendable {
             do throws(SwarmError) {
                 mount.volumeOptions?.driverConfig?.options?[key] = try expand(value, "mounts", &budget)
             } catch {
-                guard MountOptionList.redacted(value) != value else { throw error }
+                guard Redaction.mountOptions(value) != value else { throw error }
                 // The template parser's error may quote part of the password.
                 throw SwarmError(
                     .invalidArgument,
@@ -95,8 +95,16 @@ package struct TaskTemplate: Sendable {
     private func expandValue(of entry: String, _ budget: inout TemplateBudget) throws(SwarmError) -> String {
         guard let sign = entry.firstIndex(of: "=") else { return entry }
         let value = String(entry[entry.index(after: sign)...])
-        return try String(entry[...sign])
-            + expand(value, "env", &budget, context: "expanding env \(Self.quoted(entry)): ")
+        // The value may be a password, so the error quotes none of it unless it looks like a template.
+        let name = Self.quoted(String(entry[..<sign]))
+        do throws(SwarmError) {
+            return try String(entry[...sign]) + expand(value, "env", &budget, context: "expanding env \(name): ")
+        } catch {
+            guard !value.contains("}}") else { throw error }
+            throw SwarmError(
+                .invalidArgument,
+                "expanding env failed: variable \(name) is not a valid template; write a literal {{ as {{\"{{\"}}")
+        }
     }
 
     private static func quoted(_ text: String) -> String {

@@ -64,7 +64,8 @@ struct RunProgress {
 
     private static func reason(_ history: [SwarmTask], nodes: Table<Node>) -> String {
         guard let last = history.last else { return "" }
-        var cause = isLost(last, nodes: nodes) ? "its node went down" : last.status.err ?? last.status.state.name
+        let error = last.status.err.map { Redaction.error($0, of: [last.spec]) }
+        var cause = isLost(last, nodes: nodes) ? "its node went down" : error ?? last.status.state.name
         // Such an error quotes the check's output, which viewers and webhooks must not get.
         if last.status.reason == .unhealthy { cause = "its health check failed" }
         return history.count > 1 ? "\(cause), in the last of \(history.count) attempts" : cause

@@ -74,10 +74,10 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
         func attempt(_ flags: Int) throws(SwarmError) {
             guard unsafe Glibc.mount(device, path, type, UInt(flags), data) != 0 else { return }
             let failure = FileError(number: errno, name: FileName(path))
-            let details = data.isEmpty ? "" : ", data: \(MountOptionList.redacted(data))"
+            let details = data.isEmpty ? "" : ", data: \(Redaction.mountOptions(data))"
             throw SwarmError(
                 .unknown,
-                "failed to mount local volume: mount \(MountOptionList.redacted(device: device)):\(path), "
+                "failed to mount local volume: mount \(Redaction.device(device)):\(path), "
                     + "flags: 0x\(String(flags, radix: 16))\(details): \(SystemText.error(failure.number))",
                 underlying: failure)
         }

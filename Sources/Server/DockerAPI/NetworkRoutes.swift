@@ -14,7 +14,7 @@ extension EngineRoutes {
             let scope = request.value("scope").flatMap { $0.isEmpty ? nil : $0 }
             let (principal, isVerbose) = (request.principal, try request.strictFlag("verbose"))
             if scope ?? "local" == "local", !principal.isLimited, let network = await localNetwork(argument) {
-                return try Self.json(await localDocument(network))
+                return try Self.json(await localDocument(network.shown(to: principal)))
             }
             // The swarm has them, too, each node its own: Docker's client asks for `--network host` of a service so.
             if ["local", "swarm"].contains(scope ?? "local"), let local = PredefinedNetwork.name(argument) {
@@ -23,7 +23,7 @@ extension EngineRoutes {
             guard scope ?? "swarm" == "swarm" else {
                 throw SwarmError(.notFound, "network \(argument) not found")
             }
-            let network = try await findNetwork(argument, for: principal)
+            let network = try await findNetwork(argument, for: principal).shown(to: principal)
             let own = network.spec.isConfiguredByNodes ? await node.assignedTasks() : []
             let visible = Visibility(principal, await current())
             return try Self.json(Self.document(network, tasks: visible, own: own, isVerbose: isVerbose))
@@ -142,7 +142,7 @@ extension EngineRoutes {
                 Lookup.hasPrefix(network.id, filters["id"] ?? []),
                 Lookup.matches(network.spec.labels, filters["label"] ?? [])
             else { continue }
-            answer.append(Self.document(network, tasks: visible))
+            answer.append(Self.document(network.shown(to: request.principal), tasks: visible))
         }
         for network in await node.localNetworks()
         where wantsLocal && (network.name == "bridge" ? wantsBuiltin : wantsCustom) {
@@ -152,7 +152,7 @@ extension EngineRoutes {
                 Lookup.hasPrefix(network.id, filters["id"] ?? []),
                 Lookup.matches(network.labels, filters["label"] ?? [])
             else { continue }
-            answer.append(await localDocument(network))
+            answer.append(await localDocument(network.shown(to: request.principal)))
         }
         for name in PredefinedNetwork.names.dropFirst()
         where wantsLocal && wantsBuiltin && filters["label"] == nil {
@@ -197,8 +197,7 @@ extension EngineRoutes {
             return members
         }
         let insight = NetworkInsight(network: network, visible: visible, own: own)
-        let options = (spec.driverConfiguration?.options ?? [:]).merging(network.driverState?.options ?? [:])
-        { $1 }
+        let options = (spec.driverConfiguration?.options ?? [:]).merging(network.driverState?.options ?? [:]) { $1 }
         // Beside a user's options Docker's allocator leaves one of its own.
         var addressing = spec.ipamOptions?.driver?.options ?? [:]
         if !addressing.isEmpty { addressing["com.docker.network.ipam.serial"] = "true" }

@@ -90,7 +90,9 @@ extension Request {
 
     /// The filters that have values; unknown keys are refused.
     package func filters(_ known: Set<String>) throws -> [String: [String]] {
-        try Self.filters(value("filters") ?? "", known: known)
+        let filters = try Self.filters(value("filters") ?? "", known: known)
+        try checkVisibility(ofLabels: filters["label"] ?? [])
+        return filters
     }
 
     package static func filters(_ text: String, known: Set<String>) throws -> [String: [String]] {

@@ -131,7 +131,7 @@ private struct ListedServices: ListedObjects {
             service.serviceStatus = store.status(of: service)
             service.serviceStatus?.verdict = verdict
         }
-        if redacts { service.redact() }
+        if redacts { service.redact(.forViewers) }
         try json.write(service)
     }
 }

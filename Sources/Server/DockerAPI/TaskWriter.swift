@@ -24,12 +24,12 @@ struct TaskWriter: Sendable {
         text.member("Labels", task.labels)
         text.name("Spec")
         try templates.write(task.spec, of: task.serviceID ?? "", to: &text) { [redacts] spec in
-            DockerForm.of(redacts ? spec.redacted : spec)
+            DockerForm.of(redacts ? spec.redacted(.forViewers) : spec)
         }
         if let service = task.serviceID { text.member("ServiceID", service) }
         if let slot = task.slot { text.member("Slot", slot) }
         if let node = task.nodeID { text.member("NodeID", node) }
-        try write(DockerForm.status(of: task), to: &text)
+        try write(DockerForm.status(of: task), of: task.spec, to: &text)
         text.member("DesiredState", task.desiredState.name)
         if let attachments = task.networksAttachments { try write(attachments, to: &text) }
         if let resources = task.genericResources {
@@ -47,15 +47,15 @@ struct TaskWriter: Sendable {
         text.write(ascii: "}")
     }
 
-    private func shown(_ text: String) -> String { redacts ? ProbeOutput.removed(from: text) : text }
-
-    private func write(_ status: TaskStatus, to text: inout JSONBytes) throws {
+    private func write(_ status: TaskStatus, of spec: TaskSpec, to text: inout JSONBytes) throws {
         text.name("Status")
         text.write(ascii: "{")
         text.member("Timestamp", status.timestamp)
         text.member("State", status.state.name)
-        if let message = status.message { text.member("Message", shown(message)) }
-        if let error = status.err { text.member("Err", shown(error)) }
+        if let message = status.message {
+            text.member("Message", redacts ? ProbeOutput.removed(from: message) : message)
+        }
+        if let error = status.err { text.member("Err", redacts ? Redaction.status(error, of: [spec]) : error) }
         if let container = status.containerStatus {
             text.name("ContainerStatus")
             text.write(ascii: "{")
@@ -83,7 +83,9 @@ struct TaskWriter: Sendable {
             text.separate()
             text.write(ascii: "{")
             text.name("Network")
-            try networks.write(attachment.network, of: attachment.network.id, to: &text) { $0 }
+            try networks.write(attachment.network, of: attachment.network.id, to: &text) { [redacts] network in
+                redacts ? network.redacted(.forViewers) : network
+            }
             if let addresses = attachment.addresses { text.member("Addresses", addresses.map(\.description)) }
             if let aliases = attachment.aliases { text.member("Aliases", aliases) }
             text.write(ascii: "}")

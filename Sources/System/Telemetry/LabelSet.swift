@@ -1,12 +1,21 @@
 /// Labels in Prometheus' text format, without the braces. Make one once and use it for many samples.
 package struct LabelSet: Sendable, Equatable, ExpressibleByDictionaryLiteral {
     private(set) var bytes: [UInt8] = []
+    /// How many of the bytes anyone may read.
+    private(set) var publicCount = 0
     /// The stack whose tokens may read the samples. It is not written, and no label's text decides it.
     private(set) var owner: String?
 
     /// Names are made valid and values are escaped. Of several labels that then have one name, the first is kept.
-    package init(_ labels: [(String, String)]) {
+    /// Anonymous scrapers do not get the `restricted` ones.
+    package init(_ labels: [(String, String)], restricted: [(String, String)] = []) {
         var names: Set<[UInt8]> = []
+        append(labels, &names)
+        publicCount = bytes.count
+        append(restricted, &names)
+    }
+
+    private mutating func append(_ labels: [(String, String)], _ names: inout Set<[UInt8]>) {
         for (label, value) in labels {
             let name = TextFormat.identifier(label)
             guard names.insert(name).inserted else { continue }

@@ -21,6 +21,8 @@ package struct MetricsPage: Sendable {
 
     private var families: [Family] = []
     private var positions: [String: Int] = [:]
+    /// Whether the text lacks the restricted labels of each sample's first label set.
+    package var isPublic = false
 
     package init() {}
 
@@ -119,7 +121,8 @@ package struct MetricsPage: Sendable {
         }
         bytes += name
         if sample.suffix != .plain { bytes += sample.suffix.rawValue.utf8 }
-        let (first, second) = (sample.labels.bytes, sample.more.bytes)
+        let first = sample.labels.bytes.prefix(isPublic ? sample.labels.publicCount : .max)
+        let second = sample.more.bytes
         if !first.isEmpty || !second.isEmpty {
             bytes.append(UInt8(ascii: "{"))
             bytes += first

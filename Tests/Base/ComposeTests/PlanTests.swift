@@ -65,7 +65,7 @@ import Testing
 
     private func plan(_ text: String, prune: StackPlan.Prune = .nothing) throws -> StackPlan {
         let state = deployed(try specs(Self.file, files: Self.files))
-        return StackPlan(try specs(text, files: Self.files), over: state, prune: prune)
+        return StackPlan(try specs(text, files: Self.files), over: state, prune: prune).withValues
     }
 
     @Test func `everything is created where nothing is, in order`() throws {

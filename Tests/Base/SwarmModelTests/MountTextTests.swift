@@ -35,11 +35,11 @@ import Testing
         ("addr=10.0.0.1,,bypass=1", "addr=10.0.0.1,,bypass=1"),
     ])
     func `passwords in options are redacted`(options: String, expected: String) {
-        #expect(MountOptionList.redacted(options) == expected)
+        #expect(Redaction.mountOptions(options) == expected)
     }
 
     @Test func `a password in a device is redacted`() {
-        #expect(MountOptionList.redacted(device: "//anna:se@cret@nas/share") == "//anna:********@nas/share")
-        #expect(MountOptionList.redacted(device: "//nas/share") == "//nas/share")
+        #expect(Redaction.device("//anna:se@cret@nas/share") == "//anna:********@nas/share")
+        #expect(Redaction.device("//nas/share") == "//nas/share")
     }
 }

@@ -137,7 +137,7 @@ private actor FakePlugin: PluginTransport {
         let error = await #expect(throws: SwarmError.self) {
             try await volumes.create("db", driver: "disks", options: ["password": "hunter2"], labels: [:])
         }
-        #expect(error?.message == "volume plugin disks: VolumeDriver.Create db: ******** is wrong")
+        #expect(error?.message == "volume plugin disks: VolumeDriver.Create db: [hidden] is wrong")
         #expect(await volumes.list().isEmpty)
     }
 }

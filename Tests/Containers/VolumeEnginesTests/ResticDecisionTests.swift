@@ -141,7 +141,7 @@ import Testing
         target.environment = ["AWS_SECRET_ACCESS_KEY": "swordfish"]
         let failure = ResticFailure(kind: .unreachable, lines: ["dial tcp u:hunter2@host sesame swordfish"])
         let text = failure.error("store", target, node: "n").description
-        #expect(text.hasSuffix("Check rest:https://u:***@host/ (restic: dial tcp u:***@host *** ***)"))
+        #expect(text.hasSuffix("Check rest:https://u:***@host/ (restic: dial tcp u:[hidden]@host [hidden] [hidden])"))
     }
 
     @Test(arguments: [(1, 12), (100_000, nil)] as [(Int, Int?)])

@@ -55,7 +55,9 @@ import Testing
             #expect(String(decoding: text.bytes, as: UTF8.self).contains("hunter2") != redacts)
         }
         let service = Service(id: "web", updateStatus: UpdateStatus(message: "update paused: \(error)"))
-        #expect(service.redacted.updateStatus?.message == "update paused: " + error.replacing(": hunter2", with: ""))
+        #expect(
+            service.redacted(.forViewers).updateStatus?.message == "update paused: "
+                + error.replacing(": hunter2", with: ""))
     }
 
     @Test func `only the part after the first equals sign is hidden`() {

@@ -2,6 +2,15 @@ import Telemetry
 import Testing
 
 @Suite struct MetricsPageTests {
+    @Test func `a public page lacks the restricted labels`() {
+        var page = MetricsPage()
+        page.gauge("a", "A.", 1, LabelSet([("x", "1")], restricted: [("r", "2")]), ["y": "3"])
+        page.gauge("a", "A.", 2, LabelSet([], restricted: [("r", "2")]))
+        #expect(page.text.hasSuffix("a{x=\"1\",r=\"2\",y=\"3\"} 1\na{r=\"2\"} 2\n"))
+        page.isPublic = true
+        #expect(page.text.hasSuffix("a{x=\"1\",y=\"3\"} 1\na 2\n"))
+    }
+
     @Test func `samples of one metric stay together`() {
         var page = MetricsPage()
         page.gauge("a", "A.", 1, ["x": "1"], ["y": "2"])

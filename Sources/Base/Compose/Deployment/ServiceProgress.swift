@@ -49,7 +49,7 @@ package struct ServiceProgress: Sendable, Equatable {
     ) {
         let own = tasks.filter { current.contains($0.id) }
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
-        complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.status.errorCause
+        complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.shownError
         isJob = service.spec.isJob
         (updateReason, verdict) = (service.updateStatus?.reason, isJob ? nil : service.serviceStatus?.verdict)
         guard !service.spec.isScheduledJob else {
@@ -83,7 +83,9 @@ package struct ServiceProgress: Sendable, Equatable {
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.
         let message = state == "rollback_completed" && updateReason == nil ? nil : service.updateStatus?.message
-        let reasons = [message, Self.youngest(inTrouble)?.status.errorCause].compactMap { $0 }
+        let reasons = [
+            message.map { Redaction.error($0, of: service.templates) }, Self.youngest(inTrouble)?.shownError,
+        ].compactMap { $0 }
         let why = reasons.filter { !$0.isEmpty }.map { ": \($0)" }.joined()
         switch state {
         case "paused": failure = "its update is paused\(why)"
@@ -180,7 +182,7 @@ package struct ServiceProgress: Sendable, Equatable {
     }
 
     private static func reason(_ task: SwarmTask) -> String {
-        let error = task.status.errorCause ?? ""
+        let error = task.shownError ?? ""
         return error.isEmpty ? task.status.state.name : error
     }
 
@@ -189,4 +191,9 @@ package struct ServiceProgress: Sendable, Equatable {
         guard !isScheduled else { return "scheduled" }
         return canary ?? (isCompleted ? "\(completed)/\(wanted) completed" : "\(running)/\(wanted) running")
     }
+}
+
+extension SwarmTask {
+    /// A deployment's output ends up in a pipeline's log.
+    package var shownError: String? { status.errorCause.map { Redaction.error($0, of: [spec]) } }
 }

@@ -39,8 +39,7 @@ struct FileWording {
         if member == "ForceUpdate" { return Line(key: key, new: "new tasks") }
         func text(_ value: Value) -> String {
             if key == "shm_size", let bytes = Int64(value.string ?? "") { return FileValue.size(bytes) }
-            let text: String = FileValue.text(value, member: member)
-            return field.place.path.contains("Mounts") ? MountOptionList.redacted(text) : text
+            return FileValue.text(value, member: member)
         }
         return Line(key: key, old: field.old.map(text), new: field.new.map(text))
     }

@@ -1,13 +1,12 @@
 package import APITypes
 package import SwarmCore
+import SwarmModel
 
 /// The values of the variables that the dashboard stores for a stack, and that its differences must not show.
 ///
 /// Loading a file splits, quotes and converts values. So texts are compared by their letters and digits alone, and a
 /// field that contains a value is hidden whole.
 package struct StoredValues: Sendable {
-    package static let placeholder: String = "<redacted>"
-
     /// A shorter value counts only as a word of its own: `1` is part of too many others.
     private static let shortestPart: Int = 4
     private static let prefixLength: Int = 3
@@ -46,7 +45,7 @@ package struct StoredValues: Sendable {
     private func hidden(inField field: JSONValue) -> JSONValue {
         guard Self.sides.contains(where: { field[$0]?.text.map(contains) == true }) else { return field }
         var field: JSONValue = field
-        for side in Self.sides where field[side]?.text != nil { field[side] = .string(Self.placeholder) }
+        for side in Self.sides where field[side]?.text != nil { field[side] = .string(Redaction.placeholder) }
         return field
     }
 

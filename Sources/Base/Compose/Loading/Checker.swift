@@ -139,7 +139,7 @@ struct Checker {
         } catch {
             let place = isDocker ? path.withBrackets : "\(path)"
             let isSensitive = !isDocker && path.keys.contains { Self.sensitiveKeys.contains($0) }
-            let message = isSensitive ? error.withoutText : MountOptionList.redacted(error.message)
+            let message = isSensitive ? error.withoutText : Redaction.mountOptions(error.message)
             let quoted = message.contains("\"") ? message : "\"\(message)\""
             findings.error(
                 at: value.position, path: isDocker ? "" : place,

@@ -1,6 +1,6 @@
 import SwarmModel
 
-/// One field of an object that is to become another.
+/// One field of an object that is to become another. A value that may be a password is a placeholder.
 package struct FieldChange: Sendable, Hashable, Encodable {
     /// Under Docker's names: `TaskTemplate.ContainerSpec.Env[MODE]`.
     package var path: String
@@ -15,6 +15,8 @@ package struct FieldChange: Sendable, Hashable, Encodable {
     /// As a stack file spells it.
     package var oldValue: String?
     package var newValue: String?
+    /// What the placeholders stand for.
+    private var hidden: [String?]?
 
     enum CodingKeys: String, CodingKey {
         case path = "Path", old = "Old", new = "New", key = "Key", oldValue = "OldValue", newValue = "NewValue"
@@ -32,6 +34,18 @@ package struct FieldChange: Sendable, Hashable, Encodable {
         (key, oldValue, newValue) = (words?.key, words?.old, words?.new)
     }
 
+    private var values: [String?] {
+        get { [old, new, oldValue, newValue] }
+        set(all) { (old, new, oldValue, newValue) = (all[0], all[1], all[2], all[3]) }
+    }
+
+    fileprivate mutating func hideValues() {
+        hidden = values
+        values = values.map { $0.map { _ in Redaction.placeholder } }
+    }
+
+    mutating func showValues() { values = hidden ?? values }
+
     /// `deploy.replicas: 1 -> 2`.
     package var line: String? { key.map { "\($0): \(oldValue ?? "(none)") -> \(newValue ?? "(none)")" } }
 }
@@ -39,16 +53,29 @@ package struct FieldChange: Sendable, Hashable, Encodable {
 /// Compares objects field by field, where what is absent and what says nothing are the same.
 enum SpecDifference {
     static func changes(from old: some Encodable, to new: some Encodable) -> [FieldChange] {
-        var fields: [Field] = []
-        compare(SpecTree.make(old), SpecTree.make(new), FieldPlace(), &fields)
-        return zip(fields, FileWording(isService: old is ServiceSpec).lines(for: fields)).map { field, words in
+        let (before, after) = (SpecTree.make(old), SpecTree.make(new))
+        let changed = fields(from: before, to: after)
+        guard !changed.isEmpty else { return [] }
+        let hidden = Set(hiddenPaths(of: old, before) + hiddenPaths(of: new, after))
+        return zip(changed, FileWording(isService: old is ServiceSpec).lines(for: changed)).map { field, words in
             let path: String = field.place.path
-            // A volume's options may hold a password, and plans end up in logs.
-            func shown(_ value: Value) -> String {
-                path.contains("Mounts") ? MountOptionList.redacted(text(value)) : text(value)
-            }
-            return FieldChange(path: path, old: field.old.map(shown), new: field.new.map(shown), words: words)
+            var change = FieldChange(path: path, old: field.old.map(text), new: field.new.map(text), words: words)
+            if hidden.contains(path) { change.hideValues() }
+            return change
         }
+    }
+
+    private static func fields(from old: Value, to new: Value) -> [Field] {
+        var fields: [Field] = []
+        compare(old, new, FieldPlace(), &fields)
+        return fields
+    }
+
+    /// The fields that a redaction changes.
+    private static func hiddenPaths(of object: some Encodable, _ tree: Value) -> [String] {
+        guard var copy = object as? any Encodable & Redactable else { return [] }
+        copy.redact(.forLogs)
+        return fields(from: tree, to: SpecTree.make(copy)).map(\.place.path)
     }
 
     private typealias Field = FileWording.Field

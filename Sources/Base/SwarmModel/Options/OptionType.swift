@@ -15,6 +15,8 @@ package struct OptionSyntax: Sendable {
     /// Completes "must be …".
     package let expectation: String
     package var form = Form.single
+    /// A command may hold a password.
+    var isCommand = false
     /// Values that completion offers.
     package var suggestions: [String] = []
 }

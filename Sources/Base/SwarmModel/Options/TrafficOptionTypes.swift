@@ -65,7 +65,8 @@ extension OptionType where Value: FixedWidthInteger {
 extension OptionType where Value == String {
     static var command: Self {
         OptionType(
-            syntax: OptionSyntax(name: "command", expectation: "a command of 1 to 4096 bytes"), format: { $0 },
+            syntax: OptionSyntax(name: "command", expectation: "a command of 1 to 4096 bytes", isCommand: true),
+            format: { $0 },
             convert: { (1...4096).contains($0.utf8.count) && !$0.utf8.contains(0) ? $0 : nil })
     }
 }

@@ -1,6 +1,5 @@
 /// Comma-separated file system options, as `mount -o` and a local volume's `o` option take them.
 package enum MountOptionList {
-    private static let mask = "********"
     private static let passwordKeys = ["password=", "password2=", "pass=", "pass2=", "passwd=", "secret="]
     /// CIFS also accepts `username=NAME%PASSWORD`.
     private static let userKeys = ["username=", "user="]
@@ -19,22 +18,7 @@ package enum MountOptionList {
         return options
     }
 
-    /// Replaces every password in a list of options, or in a message that quotes one, with asterisks.
-    package static func redacted(_ text: String) -> String {
-        split(text).map { option in
-            passwordStart(in: option).map { option[..<$0] + mask } ?? option
-        }.joined(separator: ",")
-    }
-
-    /// Replaces the password in a device of the form `//USER:PASSWORD@HOST/SHARE` with asterisks.
-    package static func redacted(device: String) -> String {
-        guard let start = device.firstRange(of: "//")?.upperBound, let end = device[start...].lastIndex(of: "@"),
-            let colon = device[start..<end].firstIndex(of: ":")
-        else { return device }
-        return String(device[...colon]) + mask + device[end...]
-    }
-
-    private static func passwordStart(in option: String) -> String.Index? {
+    static func passwordStart(in option: String) -> String.Index? {
         let inUserName = valueStart(of: userKeys, in: option).flatMap { option[$0...].firstIndex(of: "%") }
         return [valueStart(of: passwordKeys, in: option), inUserName.map(option.index(after:))].compactMap { $0 }.min()
     }

@@ -131,7 +131,7 @@ package struct FlagParser {
 
     private func set(_ flag: Flag, _ text: String, into parsed: inout ParsedFlags) throws(UsageError) {
         if let refusal = flag.kind.refusal(of: text) {
-            let hide = { (text: String) in flag.name.hasPrefix("mount") ? MountOptionList.redacted(text) : text }
+            let hide = { (text: String) in flag.name.hasPrefix("mount") ? Redaction.mountOptions(text) : text }
             let quoted = JSONValue.string(hide(text)).compact
             throw UsageError("invalid argument \(quoted) for \"\(flag.displayName)\" flag: \(hide(refusal.message))")
         }

@@ -87,7 +87,8 @@ struct HostedOperation {
         }
         let rest: [String] = ports.count > 100 ? ["and \(ports.count - 100) more"] : []
         return [
-            "Plan": try intent.json(with: mounts), "Ports": .array((ports.prefix(100) + rest).map(JSONValue.string)),
+            "Plan": try intent.json(with: mounts, outer),
+            "Ports": .array((ports.prefix(100) + rest).map(JSONValue.string)),
         ]
     }
 

@@ -69,13 +69,10 @@ struct VolumeMigration {
 
     private func definitionStep(_ name: String) -> String {
         var words = ["swarmctl", "volume", "create", "--driver", source.volumes[name]?.name ?? "local"]
-        var isMasked = false
-        for (key, value) in (source.volumes[name]?.options ?? [:]).sorted(by: { $0.key < $1.key }) {
-            let isSecret = ["pass", "secret", "token", "key"].contains { key.lowercased().contains($0) }
-            let shown = isSecret ? "********" : MountOptionList.redacted(device: MountOptionList.redacted(value))
-            isMasked = isMasked || shown != value
-            words += ["--opt", "\(key)=\(shown)"]
-        }
+        let options = source.volumes[name]?.options ?? [:]
+        let shown = Redaction.credentials(in: options)
+        let isMasked = shown != options
+        for (key, value) in shown.sorted(by: { $0.key < $1.key }) { words += ["--opt", "\(key)=\(value)"] }
         let existing = target.volumes[name] == nil ? "" : " Remove the other volume of that name first."
         return "Create volume \(name) on each node that needs it and on this manager, then repeat the migration."
             + existing + (isMasked ? " `docker volume inspect` shows the masked values." : "") + "\n"

@@ -1,3 +1,4 @@
+import Compose
 package import SwarmCore
 package import SwarmModel
 
@@ -261,7 +262,7 @@ package struct Convergence: Sendable {
         let newestFirst = tasks.sorted { ($0.createdAt, $0.id) > ($1.createdAt, $1.id) }
         let current = newestFirst.first { $0.desiredState <= .running } ?? newestFirst.first
         // The reason why the task before failed stays visible until the new one runs.
-        let failure = newestFirst.first { !($0.status.err ?? "").isEmpty }?.status.errorCause ?? ""
+        let failure = newestFirst.first { !($0.status.err ?? "").isEmpty }?.shownError ?? ""
         let isRunning = current?.status.state == .running
         let error = isRunning ? "" : failure.replacing("\n", with: " ").ellipsis(Self.errorColumns)
         return Slot(key: key, label: label, task: current, error: error, attempts: tasks.count)

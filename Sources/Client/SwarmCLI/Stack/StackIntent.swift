@@ -93,8 +93,8 @@ struct StackIntent {
         return kinds.flatMap { kind, wanted, known in wanted.filter { !known.contains($0) }.map { (kind, $0) } }
     }
 
-    func json(with report: MountReport) throws -> JSONValue {
-        var json = try JSONValue(encoding: plan)
+    func json(with report: MountReport, _ invocation: Invocation) throws -> JSONValue {
+        var json = try JSONValue(encoding: PlanValues.shown(plan, invocation))
         if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
         if let played = rehearsal?.report { json["Rehearsal"] = try JSONValue(encoding: played) }
         return json
@@ -115,9 +115,9 @@ struct StackIntent {
         // Scripts read the standard output as the list of changes.
         var remarks: [String] = []
         if isJSON {
-            invocation.console.print(try json(with: report).compact)
+            invocation.console.print(try json(with: report, invocation).compact)
         } else {
-            invocation.console.write(plan.lines.printableLines)
+            invocation.console.write(PlanValues.shown(plan, invocation).lines.printableLines)
             if plan.isEmpty { invocation.console.print("Nothing to change in stack \(plan.stack).") }
             remarks = StackMounts.table(report.mounts)
         }

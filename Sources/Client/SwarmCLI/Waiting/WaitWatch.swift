@@ -40,7 +40,12 @@ struct WaitWatch {
     func failure(_ message: String, about subjects: [WaitSubject], status: Int32 = 1) async -> CommandFailure {
         var texts: [String] = []
         for subject in subjects.prefix(Self.maximumChecked) where texts.count < Self.maximumExplained {
-            let explanation: Explanation? = try? await explain(subject, logLines: Explanation.logLines.standard)
+            var explanation: Explanation? = try? await explain(subject, logLines: Explanation.logLines.standard)
+            if subject.kind == .task, let task = try? await client.task(subject.reference) {
+                explanation?.hideValues(of: [task.spec])
+            } else if let reference = subject.service, let service = try? await client.service(reference) {
+                explanation?.hideValues(of: service.templates)
+            }
             if let text = explanation.flatMap(Self.text) { texts.append(text) }
         }
         return CommandFailure(([message] + texts).joined(separator: "\n\n"), status: status)

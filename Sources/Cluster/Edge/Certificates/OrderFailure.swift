@@ -1,4 +1,5 @@
 package import SwarmCore
+import SwarmModel
 
 /// Why an order gave no certificate.
 package struct OrderFailure: Error, Sendable, Equatable {
@@ -16,11 +17,8 @@ package struct OrderFailure: Error, Sendable, Equatable {
 
     /// The values of `environment` are left out of the message, which viewers can read.
     package init(_ kind: Kind, _ message: String, hiding environment: [String] = []) {
-        var text: String = message.singleSpaced
         let values: [String] = environment.map { $0.drop { $0 != "=" }.dropFirst().singleSpaced }
-        for value in values.sorted(by: { $0.count > $1.count }) where value.count >= 6 {
-            text = text.replacing(value, with: "[hidden]")
-        }
+        let text = Redaction.text(message.singleSpaced, hiding: values)
         (self.kind, self.message) = (kind, String(text.prefix(Self.maximumLength)))
     }
 }

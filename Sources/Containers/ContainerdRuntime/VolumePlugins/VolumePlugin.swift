@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import SwarmCore
+import SwarmModel
 
 /// A client of one plugin, in Docker's volume plugin protocol.
 ///
@@ -91,14 +92,9 @@ package struct VolumePlugin: Sendable {
         if let response, answer.status == 200, response.err?.isEmpty != false { return response }
         var reason = response?.err ?? String(decoding: answer.body.prefix(1024), as: UTF8.self)
         if reason.isEmpty { reason = "status \(answer.status)" }
-        for (key, value) in request.options ?? [:] where Self.isSecret(key) && !value.isEmpty {
-            reason = reason.replacing(value, with: "********")
-        }
+        let credentials = (request.options ?? [:]).filter { Redaction.namesCredential($0.key) }
+        reason = Redaction.text(reason, without: Array(credentials.values))
         throw SwarmError(.failedPrecondition, "\(subject): \(reason.prefix(1024))")
-    }
-
-    private static func isSecret(_ option: String) -> Bool {
-        ["pass", "secret", "token", "key"].contains { option.lowercased().contains($0) }
     }
 }
 

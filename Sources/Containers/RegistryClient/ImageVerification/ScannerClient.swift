@@ -83,7 +83,7 @@ struct ScannerClient: Sendable {
 
     /// One short line for terminals and the audit log. A scanner may quote the request's token.
     private func printable(_ reason: String) -> String? {
-        let text = scanner.token.map { reason.replacing($0, with: "<hidden>") } ?? reason
+        let text = Redaction.text(reason, without: [scanner.token ?? ""])
         let words = text.unicodeScalars.split { $0 == " " || $0.properties.generalCategory == .control }
         let line = words.map { String($0) }.joined(separator: " ")
         return line.isEmpty ? nil : String(line.prefix(Self.maximumReasonLength))

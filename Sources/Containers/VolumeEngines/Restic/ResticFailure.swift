@@ -147,7 +147,7 @@ struct ResticFailure: Error, Sendable {
     private func cause(hiding secrets: [String]) -> String {
         let telling: String? = kind == .unknown ? nil : lines.first { Self.kind(of: [$0]) == kind }
         var text: String = telling ?? lines.suffix(3).joined(separator: " ")
-        for secret in secrets where !secret.isEmpty { text = text.replacing(secret, with: "***") }
+        text = Redaction.text(text, without: secrets)
         text = text.split { $0.isWhitespace || $0.asciiValue ?? 0x20 < 0x20 }.joined(separator: " ")
         return text.isEmpty ? "" : " (restic: \(text.prefix(Self.maximumCauseLength)))"
     }

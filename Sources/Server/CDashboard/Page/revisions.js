@@ -1,25 +1,50 @@
 // A service's revisions, and what each of them changed.
 import { actionButton, rollBackTo } from "./actions.js";
+import { getExact } from "./api.js";
 import { button, card, changeList, notice, tag, timeAgo } from "./components.js";
 import { inform } from "./dialogs.js";
-import { h } from "./dom.js";
+import { h, patch } from "./dom.js";
 import { capitalize, image } from "./format.js";
 import { Pager } from "./paging.js";
 import { followReport } from "./report.js";
 import { whyNot } from "./session.js";
-import { fieldName, specChanges } from "./spec-fields.js";
+import { fieldName, redacted, specChanges } from "./spec-fields.js";
 import { store } from "./store.js";
 
 /** @typedef {import("./store.js").Service} Service */
 
-/** @param {any} revision @param {any} previous */
-function showChanges({ Revision, Spec, ChangedFields = [], Message }, previous) {
+/**
+ * The fields whose values the manager leaves out of differences.
+ * @param {Service} service @param {any[]} revisions @returns {Promise<(name: string) => boolean>}
+ */
+async function privateFields(service, revisions) {
+  const all = await getExact(`/swarmd/services/${service.ID}/history`, { query: { redact: true } }).catch(() => []);
+  const forms = revisions.map(({ Revision }) => all.find((/** @type {any} */ one) => one.Revision === Revision));
+  if (!forms.every(Boolean)) return () => true;
+  const names = revisions.flatMap(({ Spec }, i) => specChanges(Spec, forms[i].Spec).map(({ name }) => name));
+  return (name) => names.includes(name);
+}
+
+/** @param {Service} service @param {any} revision @param {any} previous */
+async function showChanges(service, revision, previous) {
+  const { Revision, Spec, ChangedFields = [], Message } = revision;
   const changes = specChanges(previous.Spec, Spec);
   const refusal = whyNot("environment");
   // Two redacted values look the same, so only the manager knows that they differ.
-  const hidden = refusal ? ChangedFields.map(fieldName).filter((name) => /^(Env|Mounts|LogDriver)/.test(name)) : [];
+  const hidden = refusal ? ChangedFields.map(fieldName)
+    .filter((name) => /^(Env|Command|Args|Healthcheck|Labels|Mounts|LogDriver)/.test(name)) : [];
+  const isPrivate = refusal ? () => false : await privateFields(service, [previous, revision]);
+  const masked = (/** @type {string | undefined} */ value) => (value === undefined ? value : redacted);
+  const list = h("div", changeList(changes.map((one) =>
+    (isPrivate(one.name) ? { name: one.name, old: masked(one.old), new: masked(one.new) } : one))));
+  const onclick = (/** @type {any} */ { currentTarget }) => {
+    patch(list, changeList(changes));
+    currentTarget.remove();
+  };
   inform(`Changes from revision ${previous.Revision} to ${Revision}`,
-    changes.length > 0 && changeList(changes),
+    changes.length > 0 && list,
+    changes.some(({ name }) => isPrivate(name))
+      && h("p", button("Show values", { small: true, "data-action": "changed-values", onclick })),
     hidden.length > 0 && notice("info", `Hidden values may have changed in ${hidden.join(", ")}. ${refusal}`),
     !changes.length && !hidden.length && h("p", "No setting has a different value."),
     Message && h("p.muted", capitalize(Message)));
@@ -38,7 +63,7 @@ function revisionRow(service, revision, previous) {
     h("div.actions",
       previous && button("Changes", {
         key: "changes", small: true, "data-action": "changes", "aria-label": `Changes of revision ${Revision}`,
-        onclick: () => showChanges(revision, previous),
+        onclick: () => showChanges(service, revision, previous),
       }),
       !Current && actionButton("Restore", "deploy",
         { small: true, "aria-label": `Restore revision ${Revision}`, run: () => rollBackTo(service, revision) })));

@@ -197,7 +197,7 @@ struct ClusterDigest: Sendable {
         let summarize = { Summaries.task(task, error: $0, isOutdated: isOutdated) }
         return Entry(
             version: task.version.index, summary: summarize(task.status.err),
-            redacted: Summaries.redacted(task.status.err).map { summarize($0) }, service: service.id,
+            redacted: Summaries.redacted(task.status.err, of: [task.spec]).map { summarize($0) }, service: service.id,
             stack: service.stack, isOutdated: isOutdated)
     }
 
@@ -211,7 +211,8 @@ struct ClusterDigest: Sendable {
         let message = service.updateStatus?.message
         return Entry(
             version: service.version.index, summary: summarize(message: message),
-            redacted: Summaries.redacted(message).map(summarize), service: service.id, stack: service.stack,
+            redacted: Summaries.redacted(message, of: service.templates).map(summarize), service: service.id,
+            stack: service.stack,
             verdict: verdict)
     }
 }

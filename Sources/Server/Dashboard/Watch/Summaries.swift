@@ -9,8 +9,8 @@ import SwarmNode
 /// The short forms of objects in the watch stream. Only their messages can hold something that viewers may not see.
 enum Summaries {
     /// Nil if viewers may see the whole message.
-    static func redacted(_ message: String?) -> String? {
-        message.map(ProbeOutput.removed).flatMap { $0 == message ? nil : $0 }
+    static func redacted(_ message: String?, of tasks: [TaskSpec]) -> String? {
+        message.map { Redaction.status($0, of: tasks) }.flatMap { $0 == message ? nil : $0 }
     }
 
     static func cluster(_ view: ManagerView) -> RawJSON {

@@ -88,7 +88,9 @@ final class ExplainContext {
     }
 
     /// A task's error or an update's message, which can quote a health check or a probe.
-    func shown(_ text: String) -> String { audience.seesOutput ? text : ProbeOutput.removed(from: text) }
+    func shown(_ text: String, of tasks: [TaskSpec] = []) -> String {
+        audience.seesOutput ? text : Redaction.status(text, of: tasks)
+    }
 
     func finding(
         _ severity: ExplainFinding.Severity, _ topic: Topic, _ reason: String, _ message: String,

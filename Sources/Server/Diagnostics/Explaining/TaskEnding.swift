@@ -155,7 +155,7 @@ enum TaskEnding: Hashable {
 
     func details(of task: SwarmTask, _ context: ExplainContext) -> [String] {
         guard case .failed(let failure, let code) = self else { return [] }
-        let text = context.shown(task.status.errorCause ?? "")
+        let text = context.shown(task.status.errorCause ?? "", of: [task.spec])
         switch failure {
         case .exit:
             if code == 126 { return ["Shells use code 126 for a command that is not executable."] }

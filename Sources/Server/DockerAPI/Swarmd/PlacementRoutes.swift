@@ -44,7 +44,9 @@ struct PlacementRoutes: Sendable {
         on service: Service, in store: ObjectStore, plans: Bool, for principal: Principal
     ) -> RebalanceReport {
         var report = RebalanceReport(of: service, in: store, at: node.now(), plans: plans)
-        if !principal.has(.logs) { report.failures = report.failures.map(ProbeOutput.removed) }
+        if !principal.has(.logs) {
+            report.failures = report.failures.map { Redaction.status($0, of: service.templates) }
+        }
         return report
     }
 }

@@ -16,7 +16,9 @@ struct RolloutRoutes: Sendable {
         PlacementRoutes(node: node).add(to: &router)
         router.on(.GET, "/swarmd/services/{id}/history", access: .viewer, stacks: .filtered) { request in
             let (service, store) = try await find(request.capture("id"), for: request.principal)
-            return try EngineRoutes.json(ServiceHistory(of: service, in: store).revisions.shown(to: request.principal))
+            let revisions = try ServiceHistory(of: service, in: store).revisions.shown(to: request.principal)
+            let redacts = try request.strictFlag("redact")
+            return try EngineRoutes.json(redacts ? revisions.redacted(.forLogs) : revisions)
         }
         router.on(.GET, "/swarmd/services/{id}/rollout", access: .viewer, stacks: .filtered) { request in
             let (service, store) = try await find(request.capture("id"), for: request.principal)

@@ -12,7 +12,7 @@ enum EventVisibility {
             let visible = Visibility(principal, await node.snapshot())
             events = events.filter { includes($0, visible) }
         }
-        return principal.seesValues ? events : events.map(\.redacted)
+        return events.shown(to: principal)
     }
 
     private static func includes(_ event: SwarmEvent, _ visible: Visibility) -> Bool {

@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// What a route does, in the audit log's terms.
 ///
 /// It follows from the method and the pattern, so a new route that changes something is recorded without being listed.

@@ -1,4 +1,5 @@
 package import SwarmCore
+import SwarmModel
 
 /// Formats an entry as one line of logfmt or JSON.
 ///
@@ -27,7 +28,7 @@ package struct LogEncoder: Sendable {
         ]
         pairs += entry.fields.sorted { $0.key < $1.key }.map { (Self.safeKey($0.key), $0.value) }
         let texts: [String] = pairs.map { key, value in
-            let text = Self.escaped(Self.withoutCredentials(value))
+            let text = Self.escaped(Redaction.text(value))
             if format == .json { return "\"\(key)\":\"\(text)\"" }
             let isBare =
                 !text.isEmpty && text.utf8.allSatisfy { (0x21...0x7E).contains($0) && !"=\\".utf8.contains($0) }
@@ -40,18 +41,6 @@ package struct LogEncoder: Sendable {
     private static func safeKey(_ key: String) -> String {
         let name = String(key.map { $0.isASCII && ($0.isLetter || $0.isNumber || ".-".contains($0)) ? $0 : "_" })
         return name.isEmpty || reservedKeys.contains(name) ? "_" + name : name
-    }
-
-    /// Hides the swarm's tokens and keys, and the login in a URL.
-    private static func withoutCredentials(_ text: String) -> String {
-        let text = Redaction.text(text)
-        guard text.utf8.contains(UInt8(ascii: "@")) else { return text }
-        let parts = text.split(separator: "://", omittingEmptySubsequences: false)
-        let addresses: [String] = parts.dropFirst().map { part in
-            let authority = part.prefix { $0 != "/" && !$0.isWhitespace }
-            return authority.lastIndex(of: "@").map { Redaction.placeholder + part[$0...] } ?? String(part)
-        }
-        return (parts.prefix(1).map(String.init) + addresses).joined(separator: "://")
     }
 
     /// JSON's escapes, which logfmt parsers also read.

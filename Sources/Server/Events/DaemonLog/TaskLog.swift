@@ -8,7 +8,7 @@ enum TaskLog {
         var fields = ["task.id": task.id, "task.name": task.displayName]
         fields["service.name"] = task.serviceName ?? task.serviceID
         (fields["node.id"], fields["node.name"]) = (task.nodeID, task.nodeID.flatMap(hostname))
-        fields["error"] = task.status.err.map { withoutSecrets($0, of: task.spec) }
+        fields["error"] = task.status.err.map { Redaction.error($0, of: [task.spec]) }
         if let code = task.status.containerStatus?.exitCode, code != 0 { fields["exit_code"] = "\(code)" }
         return [LogEntry(.warning, event: event, message, fields)]
     }
@@ -27,18 +27,5 @@ enum TaskLog {
             return ("task.oom", "task failed: out of memory")
         }
         return ("task.failed", "task failed")
-    }
-
-    /// Hides the values of the task's environment, arguments and options in a text that may quote them.
-    static func withoutSecrets(_ text: String, of spec: TaskSpec) -> String {
-        // A template's error quotes parts of the variable, secret or config, which a search for the whole would miss.
-        for start in ["expanding env failed", "failed to expand secret ", "failed to expand config "] {
-            guard let range = text.firstRange(of: start) else { continue }
-            let end = text[range.upperBound...].firstIndex(of: ":") ?? text.endIndex
-            return "\(text[..<end]): \(Redaction.placeholder)"
-        }
-        // "executable file not found" is useless without the program's name.
-        let program = spec.containerSpec?.command?.first ?? spec.containerSpec?.args?.first
-        return Redaction.text(text, hiding: Redaction.values(in: spec).filter { $0 != program })
     }
 }

@@ -22,7 +22,7 @@ enum UpdateLog {
         fields["image"] = new.spec.taskTemplate.containerSpec?.image.map(Redaction.image)
         // The message may quote the error of a task of either version.
         let versions = [old.spec, new.spec, new.previousSpec].compactMap { $0?.taskTemplate }
-        fields["status"] = status.message.map { versions.reduce($0) { TaskLog.withoutSecrets($0, of: $1) } }
+        fields["status"] = status.message.map { Redaction.error($0, of: versions) }
         return events.map { LogEntry($0.level, event: $0.name, $0.message, fields) }
     }
 

@@ -68,6 +68,7 @@ struct ContainerMetrics {
     static func labels(of container: ContainerInfo, _ own: [String: String]) -> LabelSet {
         let name = container.name.hasPrefix("/") ? String(container.name.dropFirst()) : container.name
         var labels = [("id", "/docker/" + container.id), ("name", name), ("image", container.image)]
+        var others: [(String, String)] = []
         var room = maximumLabelBytes
         // The swarm's labels come first, so that no other label takes their room or their names.
         for key in own.keys.sorted(by: { (rank($0), $0) < (rank($1), $1) }) {
@@ -75,9 +76,9 @@ struct ContainerMetrics {
             let size = label.utf8.count + value.utf8.count
             guard !value.isEmpty, size <= room else { continue }
             room -= size
-            labels.append((label, value))
+            if swarmLabels.contains(key) { labels.append((label, value)) } else { others.append((label, value)) }
         }
-        return LabelSet(labels)
+        return LabelSet(labels, restricted: others)
     }
 
     private static let swarmLabels = Set(

@@ -30,7 +30,8 @@ actor MetricsScraper {
     nonisolated var router: Router {
         var router = Router(versions: EngineRoutes.minimumVersion...EngineRoutes.maximumVersion)
         router.on(.GET, "/metrics", access: .viewer, stacks: .filtered) { request in
-            let whole: MetricsPage = await self.page()
+            var whole: MetricsPage = await self.page()
+            whole.isPublic = request.principal.credential == nil
             let page: MetricsPage = request.principal.stacks.map { whole.limited(to: Set($0)) } ?? whole
             return Response(
                 .ok, headers: ["Content-Type": "text/plain; version=0.0.4; charset=utf-8"],
@@ -66,7 +67,7 @@ actor MetricsScraper {
         return await context.usage.addingMetrics(
             to: page, of: containers, at: context.clock.timestamp(),
             directories: ["/", context.configuration.dataDirectory], stacks: swarm?.stacks ?? [:],
-            labels: { $0.shownLabels })
+            labels: { Redaction.forViewers.labels($0.shownLabels) })
     }
 
     private static func send(_ page: MetricsPage, to writer: BodyWriter) async throws {

@@ -34,7 +34,7 @@ struct TaskSpan: Sendable {
         defer { span.end() }
         do { return try await body() } catch {
             span.attributes["error.type"] = error.code.rawValue
-            span.setStatus(SpanStatus(code: .error, message: task.spec.redacting(error.description)))
+            span.setStatus(SpanStatus(code: .error, message: Redaction.error(error.description, of: [task.spec])))
             throw error
         }
     }

@@ -31,7 +31,8 @@ struct WriteSpan {
     /// Only an error about a service keeps its text, because only there is it known which values to hide.
     private func message(of error: SwarmError) -> String {
         switch request {
-        case .createService(let spec, _), .updateService(_, _, let spec, _): spec.taskTemplate.redacting(error.message)
+        case .createService(let spec, _), .updateService(_, _, let spec, _):
+            Redaction.error(error.message, of: [spec.taskTemplate])
         default: error.code.rawValue
         }
     }

@@ -10,7 +10,7 @@ import Testing
     private static let keyWords: Set<Substring> = Set(KeyTable.rows.flatMap { $0.path.split(separator: ".") })
 
     private func plan(from old: StackSpecs, to new: StackSpecs) -> StackPlan {
-        StackPlan(new, over: VersionTests.deployed(old))
+        StackPlan(new, over: VersionTests.deployed(old)).withValues
     }
 
     private func plan(_ old: String, _ new: String) throws -> StackPlan {
@@ -123,7 +123,7 @@ import Testing
     func `a stored value hides both sides of its field`(value: String, old: String, new: String) throws {
         var source: StoredSource = StoredSource()
         source.variables = ["V": value]
-        #expect(try shown(old, new, hiding: source) == Array(repeating: StoredValues.placeholder, count: 4))
+        #expect(try shown(old, new, hiding: source) == Array(repeating: Redaction.placeholder, count: 4))
     }
 
     @Test func `the variables of a hidden file are hidden, and other values stay`() throws {
@@ -131,6 +131,6 @@ import Testing
         source.variables = ["EMPTY": "", "SHORT": "1"]
         (source.files, source.hiddenFiles) = ([".env": Base64.string(Array("export P='hunter2'\n".utf8))], [".env"])
         let texts: [String] = try shown("scale: 10, user: me", "scale: 12, user: hunter2", hiding: source)
-        #expect(texts == ["10", "12", "10", "12"] + Array(repeating: StoredValues.placeholder, count: 4))
+        #expect(texts == ["10", "12", "10", "12"] + Array(repeating: Redaction.placeholder, count: 4))
     }
 }

@@ -31,7 +31,7 @@ is "the outcomes" failed,failed,converged "$(outcomes)"
 is "the dashboard's outcomes" failed,failed,converged \
   "$(api 2 /swarmd/stacks/past | jq -r '[.Revisions[].Outcome] | join(",")')"
 refused 'Revision 2 of stack past failed.*was rolled back.*--to 1 past' ctl stack rollback --dry-run past
-refused 'command: \[typo-two\] -> \[typo-one\]' ctl stack rollback --dry-run past
+refused 'command: \[typo-two\] -> \[typo-one\]' ctl stack rollback --dry-run --show-values past
 
 ctl stack rollback --to 1 past >/dev/null 2>"$files/errors"
 if finds 'failed when' "$files/errors"; then fail "a warning about a good revision: $(cat "$files/errors")"; fi

@@ -33,7 +33,7 @@ private func reply(_ json: String, status: HTTPResponseStatus = .ok) -> FakeRegi
     }
 
     @Test(arguments: [
-        (reply(#"{"Allowed":false,"Reason":"CVE-1\n\u001b for s3cret"}"#), "rejected it: CVE-1 for <hidden>"),
+        (reply(#"{"Allowed":false,"Reason":"CVE-1\n\u001b for s3cret"}"#), "rejected it: CVE-1 for [hidden]"),
         (reply("{}"), "is not a JSON object"),
         (reply(#"{"Allowed":"true"}"#), "is not a JSON object"),
         (reply(#"{"Allowed":true}"#, status: .internalServerError), "status 500"),

@@ -149,7 +149,7 @@ import Tracing
         (container.image, container.env) = ("me:hunter2@registry/app", ["KEY=swordfish"])
         var spec = TaskSpec()
         spec.containerSpec = container
-        #expect(spec.redacting("me:hunter2@registry/app: swordfish") == "[hidden]@registry/app: [hidden]")
+        #expect(Redaction.error("me:hunter2@registry/app: swordfish", of: [spec]) == "[hidden]@registry/app: [hidden]")
     }
 
     @Test func `a full table discards the entries that expire first`() {

@@ -44,7 +44,7 @@ extension StackVerbs {
     static let diff = Command(
         "diff", "Show the differences between two revisions of a stack",
         usage: "[OPTIONS] STACK [REVISION [REVISION]]",
-        arguments: .between(1...3), flags: [StackIntent.formatFlag]
+        arguments: .between(1...3), flags: [StackIntent.formatFlag, PlanValues.flag]
     ) { invocation in
         let stack = invocation.arguments[0]
         let records = try await revisions(stack, invocation)
@@ -53,7 +53,7 @@ extension StackVerbs {
         let from = numbers.first ?? records.dropLast().last?.revision.number ?? newest
         let old = try find(from, records, stack)
         let new = try find(numbers.count > 1 ? numbers[1] : newest, records, stack)
-        let plan = old.revision.plan(to: new.revision)
+        let plan = PlanValues.shown(old.revision.plan(to: new.revision), invocation)
         if invocation.flag("format") == "json" {
             return invocation.console.print(try JSONValue(encoding: plan).compact)
         }
@@ -73,7 +73,7 @@ extension StackVerbs {
                 default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
-            StackIntent.formatFlag, RollbackImages.flag, StackPreflight.safeFlag, DataPreflight.flag,
+            StackIntent.formatFlag, PlanValues.flag, RollbackImages.flag, StackPreflight.safeFlag, DataPreflight.flag,
         ] + StackDeployment.flags
     ) { invocation in
         let intent = try await rollingBack(invocation)

@@ -28,7 +28,7 @@ enum StackVerbs {
         usage: "[OPTIONS] [STACK]",
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + [
-            StackIntent.formatFlag,
+            StackIntent.formatFlag, PlanValues.flag,
             Flag(
                 "quiet", short: "q", .bool,
                 "Warn about a failed image lookup only if the tag is missing or an earlier image stays"),
@@ -41,7 +41,7 @@ enum StackVerbs {
         "deploy", "Deploy a new stack or update an existing stack", usage: "[OPTIONS] [STACK]",
         arguments: .atMost(1),
         flags: StackSource.flags + StackIntent.flags + StackDeployment.flags + [
-            StackIntent.formatFlag, StackPreflight.safeFlag, DataPreflight.flag,
+            StackIntent.formatFlag, PlanValues.flag, StackPreflight.safeFlag, DataPreflight.flag,
             Flag("dry-run", .bool, "Only show the changes, like `stack plan`"),
         ]
     ) { invocation in

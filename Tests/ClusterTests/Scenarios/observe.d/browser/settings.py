@@ -118,6 +118,9 @@ def check_edit():
     assert spec() == expected, (spec(), expected)
     browser.see("[data-card=settings]", "64 MiB")
     browser.click("[data-revision='3'] [data-action=changes]")
+    browser.see(".changes ins", "<redacted>")
+    assert "-password" not in browser.texts("dialog[open]")[0] and NEW_IMAGE in browser.texts(".changes ins")
+    browser.click("[data-action=changed-values]")
     assert browser.texts(".changes") == reviewed
 
 

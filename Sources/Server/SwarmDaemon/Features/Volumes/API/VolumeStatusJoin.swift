@@ -226,7 +226,8 @@ struct VolumeStatusJoin {
             // A task that waits for its restart delay has no error of its own.
             let newest: SwarmTask? = tasks.last?.status.err == nil && user.isWanted ? failed.last : tasks.last
             if !user.isRunning, let error = newest?.status.err, !error.isEmpty {
-                (user.error, user.reason) = (error, newest?.status.reason)
+                user.error = scope.seesOutput ? error : Redaction.status(error, of: tasks.map(\.spec))
+                user.reason = newest?.status.reason
             }
             users.append(user)
         }
