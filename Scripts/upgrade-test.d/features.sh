@@ -34,10 +34,11 @@ create_pending_change() {
 
 names_held_rule='tostring | contains("DOCKER-USER") and contains("node3")'
 lists_held_rule() {
-  api "$1" /swarmd/features | jq -e "[.PendingChanges[] | {Subject, Text}] | map(select($names_held_rule | not).Subject) == [\"stack bank\"] and length == 2"
+  api "$1" /swarmd/features | jq -e "[.PendingChanges[] | {Subject, Text}] | length == 3
+    and map(select($names_held_rule | not).Subject) == [\"stack bank\", \"stack guard\"]"
 }
 doctor_names_held_rule() { { SWARM_BIN=$new ctl doctor --format json || true; } | jq -e "any(.Findings[]; $names_held_rule)"; }
-# All nodes run this tree. The rule and the metadata access of the limited stack are pending, and keep the level down.
+# All nodes run this tree. The rule and the metadata access of the limited stacks are pending, and keep the level down.
 check_pending_change() {
   local node deadline
   for node in "${nodes[@]}"; do eventually 30 "node $node to list the rule as the pending change" lists_held_rule "$node"; done

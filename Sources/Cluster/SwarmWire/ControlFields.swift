@@ -154,8 +154,9 @@ extension WireReader {
         case 14: return .removeConfig(id: try text())
         case 15: return .updateNode(id: try text(), version: try number(), try self.spec(NodeSpec.self))
         case 16:
-            let (id, force) = (try text(), try flag())
-            return .removeNode(id: id, force: force, isWiped: remaining > 0 ? try flag() : false)
+            let (id, force, isWiped) = (try text(), try flag(), remaining > 0)
+            if isWiped, try !flag() { throw unknown("option of a node's removal") }
+            return .removeNode(id: id, force: force, isWiped: isWiped)
         case 17:
             let (nodeID, role, availability, address) = (try text(), try text(), try text(), try text())
             return .joinSwarm(

@@ -85,8 +85,8 @@ check_level() {
   if has_pending_changes; then
     api 1 /swarmd/features | jq -r '.PendingChanges[] | "pending: \(.Subject): \(.Text)"'
     has_level "$floor_level" || fail "the levels while changes are pending: $(api 1 /swarmd/features)"
-    # The stack of the limited token loses its access to a cloud's metadata service.
-    ! has_safeguards || reports /swarmd/features '[.PendingChanges[].Subject] == ["stack bank"]' ||
+    # The stacks of limited callers lose their access to a cloud's metadata service.
+    ! has_safeguards || reports /swarmd/features '[.PendingChanges[].Subject] == ["stack bank", "stack guard"]' ||
       fail "another change is pending for what release $release has created"
     ctl swarm features --confirm >/dev/null
     eventually 30 "level $tree_level after the confirmation" has_level "$tree_level"

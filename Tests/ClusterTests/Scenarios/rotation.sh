@@ -134,6 +134,7 @@ lose_manager 7
 docker node rm --force node7 >/dev/null
 eventually 30 "the end of the rotation without node 7" is_over
 [ "$(root_of)" != "$current" ] || fail "the lost manager's root is still trusted"
+eventually 30 "all to forget that root" all_ready
 cluster add 8
 says 'remote CA does not match fingerprint' cluster ctl 8 swarm join --token "$token" 198.18.0.11:2377
 # An operator's own root stays.
@@ -144,6 +145,8 @@ ctl node rm --force node8 2>&1 | finds 'your own, so it was not replaced' || fai
 is "the operator's root after the removal" "$(cat "$CLUSTER_DIR/mine.pem")" "$(root_of)"
 [ "$(docker swarm join-token -q manager)" != "$token" ] || fail "the lost manager's token is still valid"
 says 'node8 may have the key of your own root CA' ctl doctor
+# That ends the problem, which is_consistent would find.
+rotate -q
 
 # Nobody was refused.
 eventually 30 "4 steady tasks in the end" runs steady 4

@@ -109,6 +109,6 @@ enum FlagGroups {
         HelpGroup(common, "default level mode"),
         HelpGroup("Exceptions", "allow disallow share unshare"),
         HelpGroup("Quotas and priority", "cpus memory weight max-priority"),
-        HelpGroup("Network traffic", "allow-from allow-to"),
+        HelpGroup("Network traffic", "allow-from allow-to metadata"),
     ]
 }

@@ -106,7 +106,7 @@ struct PendingTests {
         var swarm = TestSwarm(nodes: 1)
         swarm.create { $0.constrain("node.hostname==node2") }
         swarm.addNode(2)
-        #expect(try swarm.explain().reasons == ["awaits-scheduler"])
+        #expect(try swarm.explain().reasons == ["awaits-scheduler", "metadata-closed"])
     }
 
     @Test func `a global service's task is checked against its own node only`() throws {

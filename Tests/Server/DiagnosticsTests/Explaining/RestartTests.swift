@@ -15,9 +15,9 @@ struct RestartTests {
         return swarm
     }
 
-    @Test func `a healthy service has only its placement to show`() throws {
+    @Test func `a healthy service has only its placement and its rules to show`() throws {
         let explanation = try running().explain()
-        #expect(explanation.status == .ok && explanation.reasons == ["placement"])
+        #expect(explanation.status == .ok && explanation.reasons == ["placement", "metadata-closed"])
         #expect(explanation.summary == "1 of 1 task running")
     }
 
@@ -114,7 +114,7 @@ struct RestartTests {
         #expect(try restarted.finding("completed").remedies[0].contains("keep running in the foreground"))
         var once = running { $0.taskTemplate.restartPolicy = RestartPolicy(condition: "on-failure") }
         once.report(try once.task(), .complete)
-        #expect(try once.explain().reasons == ["restart-condition"] && once.explain().status == .ok)
+        #expect(try once.explain().reasons == ["restart-condition", "metadata-closed"] && once.explain().status == .ok)
     }
 
     @Test func `a job counts completions, and a failure that was retried is history`() throws {

@@ -59,7 +59,9 @@ struct TestSwarm {
         spec.taskTemplate = TaskSpec(containerSpec: ContainerSpec(image: "app:1"), placement: Placement())
         change(&spec)
         let job = spec.isJob ? JobStatus(jobIteration: ObjectVersion()) : nil
-        apply([.create(.service(Service(id: "id-\(name)", spec: spec, jobStatus: job)))])
+        var service = Service(id: "id-\(name)", spec: spec, jobStatus: job)
+        service.editImposedRules { $0.closesMetadata = true }
+        apply([.create(.service(service))])
         plan()
     }
 

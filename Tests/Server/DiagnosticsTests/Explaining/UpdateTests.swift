@@ -90,7 +90,7 @@ struct UpdateTests {
         swarm.advance(5)
         swarm.startTasks()
         swarm.advance(10)
-        #expect(try swarm.explain().reasons == ["rolled-back", "exited", "placement"])
+        #expect(try swarm.explain().reasons == ["rolled-back", "exited", "placement", "metadata-closed"])
         #expect(try swarm.explain().status == .ok)
     }
 
