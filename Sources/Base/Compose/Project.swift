@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// What stack files say, with everything resolved: variables, aliases, extensions, includes, merges, short forms.
 package struct Project: Sendable {
     /// In canonical form; see `Shape`.
@@ -20,6 +22,8 @@ package struct Project: Sendable {
     var pathsRead: Set<String> = []
     /// The paths of the files of variables, also of those that no active service names.
     var variableFiles: Set<String> = []
+    /// By the services' keys.
+    var labelledOptions: [String: ServiceOptions] = [:]
 
     /// What the specification calls the stack's name among a file's variables.
     package static let nameVariable = "COMPOSE_PROJECT_NAME"

@@ -18,13 +18,14 @@ services:
         com.swarmd.lb.rate-limit: 100/s
 END
 deploy() { "$1" stack deploy --detach --resolve-image never -c "$file" kept 2>&1; }
-options() { api 1 "/services/$1" | jq -r '.Spec.Labels | keys[] | select(startswith("com.swarmd."))[11:]' | xargs; }
+request() { curl -s -m 30 --unix-socket "$CLUSTER_DIR/n1/swarmd.sock" "${@:2}" "http://engine$1"; }
+options() { request "/services/$1" | jq -r '.Spec.Labels | keys[] | select(startswith("com.swarmd."))[11:]' | xargs; }
 answers() { cluster client curl -fs -m 2 http://198.18.0.11:5439/hostname; }
 # The bare specification, as a script writes it.
 rewrite() {
   local service
-  service=$(api 1 "/services/$1")
-  api 1 "/services/$1/update?version=$(jq .Version.Index <<<"$service")" -f -H 'Content-Type: application/json' \
+  service=$(request "/services/$1")
+  request "/services/$1/update?version=$(jq .Version.Index <<<"$service")" -f -H 'Content-Type: application/json' \
     -d "$(jq '.Spec | del(.TaskTemplate.Runtime) | .Labels |= with_entries(select(.key | test("swarmd") | not))' <<<"$service")"
 }
 
@@ -33,7 +34,7 @@ eventually 30 "the port on loopback" cluster run 1 curl -fs -m 2 http://127.0.0.
 ctl service update --detach --allow-from none kept_db >/dev/null
 all="allow.from lb.rate-limit publish.address-by-port"
 ctl stack plan --resolve-image never -c "$file" kept >/dev/null
-is "the drift" 0 "$(api 1 /swarmd/stacks | jq '.[] | select(.Name == "kept") | .Drift | length')"
+is "the drift" 0 "$(request /swarmd/stacks | jq '.[] | select(.Name == "kept") | .Drift | length')"
 for client in ctl docker; do
   deploy $client | finds "kept_db keeps allow.from" || fail "$client does not say what stays"
   is "the options after $client" "$all" "$(options kept_db)"

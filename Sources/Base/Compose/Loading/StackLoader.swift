@@ -104,7 +104,8 @@ package struct StackLoader {
             warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
             buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables,
             usedVariables: loader.usedVariables, pathsRead: loader.pathsRead,
-            variableFiles: Set(loader.variableFileBytes.keys).union(envFiles))
+            variableFiles: Set(loader.variableFileBytes.keys).union(envFiles),
+            labelledOptions: Project.labelledOptions(in: written))
     }
 
     private var notices: [String] {

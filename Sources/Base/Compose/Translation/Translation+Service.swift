@@ -25,7 +25,7 @@ extension Translation {
         }
         var service = StackService(key: key, spec: spec, dependencies: dependencies(value["depends_on"]))
         service.protections = FileProtections(
-            labelled: [], switchedOff: switchedOff)
+            labelled: Set((project.labelledOptions[key]?.protections ?? [:]).keys), switchedOff: switchedOff)
         service.namesPlatform = spec.taskTemplate.placement?.platforms != nil
         let pairing: [AddedSetting] = pair(&service, value)
         guard !isDocker else { return service }

@@ -48,6 +48,7 @@ struct StackIntent {
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)
         try await StackImages.pin(&resolved, over: snapshot.state, invocation)
         try await StackRenames.mark(&resolved, over: snapshot.state, invocation)
+        keepProtections(in: &resolved, over: snapshot, isRevision: false, invocation)
         var intent = try make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
@@ -55,6 +56,15 @@ struct StackIntent {
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try StackPreflight.requireSurvival(of: source.restricted, in: intent.rehearsal, invocation)
         return intent
+    }
+
+    static func keepProtections(
+        in specs: inout StackSpecs, over snapshot: StackSnapshot, isRevision: Bool, _ invocation: Invocation
+    ) {
+        let last: Revision? = snapshot.revisions.last { $0.origin == "deploy" }?.revision
+        for notice in specs.keepProtections(of: snapshot.state.services, after: last, isRevision: isRevision) {
+            invocation.console.complain(notice.printable)
+        }
     }
 
     static func make(

@@ -104,7 +104,8 @@ extension StackVerbs {
                 "revision \(wanted) of stack \(stack) cannot be deployed: it needs \(missing.joined(separator: ", ")), "
                     + "which \(missing.count == 1 ? "has" : "have") been removed")
         }
-        let specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
+        var specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
+        StackIntent.keepProtections(in: &specs, over: snapshot, isRevision: true, invocation)
         var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.
         intent.plan.changes.removeAll { $0.action == .remove && ($0.kind == .secret || $0.kind == .config) }
