@@ -32,7 +32,7 @@ async function showChanges(service, revision, previous) {
   const refusal = whyNot("environment");
   // Two redacted values look the same, so only the manager knows that they differ.
   const hidden = refusal ? ChangedFields.map(fieldName)
-    .filter((name) => /^(Env|Command|Args|Healthcheck|Labels|Mounts|LogDriver)/.test(name)) : [];
+    .filter((name) => /^(Env|Command|Args|Healthcheck|Labels\.com\.swarmd\.|Mounts|LogDriver)/.test(name)) : [];
   const isPrivate = refusal ? () => false : await privateFields(service, [previous, revision]);
   const masked = (/** @type {string | undefined} */ value) => (value === undefined ? value : redacted);
   const list = h("div", changeList(changes.map((one) =>
