@@ -106,6 +106,8 @@ package struct Network: Sendable, Codable, Equatable, SwarmObject {
     package var vni: UInt32?
     /// Nil unless the network is dual-stack.
     package var ipv6Subnet: IPv6Subnet?
+    /// Nil counts as `offered`.
+    package var linkEncryption: LinkEncryption?
 
     package init(
         id: ObjectID, version: ObjectVersion = ObjectVersion(), createdAt: Timestamp = .zero,
@@ -128,6 +130,7 @@ package struct Network: Sendable, Codable, Equatable, SwarmObject {
         case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt",
             spec = "Spec", driverState = "DriverState", ipam = "IPAM", subnet = "AllocatedSubnet",
             gateway = "AllocatedGateway", vni = "VNI", ipv6Subnet = "AllocatedIPv6Subnet"
+        case linkEncryption = "LinkEncryption"
     }
 
     package var uniqueName: String? { spec.name }

@@ -142,6 +142,13 @@ extension KernelNetwork {
                 isBridged: link.master == bridge?.index && link.isUp)
             network.forwarding = try socket.forwarding(link.index)
         }
+        if let link = links.first(where: { $0.name == Names.publicTunnel }), let tunnel = link.tunnel {
+            network.publicTunnel = ObservedTunnel(
+                vni: tunnel.vni, port: tunnel.port, address: tunnel.address,
+                isBridged: link.master == bridge?.index && link.isUp)
+            let entries = try socket.forwarding(link.index)
+            (network.forwarding.publicTunnels, network.forwarding.publicBridged) = (entries.tunnels, entries.bridged)
+        }
         portLinks = portLinks.filter { $0.value.networkID != id }
         // Of two links with one alias, the newer one is the container's.
         for link in links.sorted(by: { $0.index < $1.index }) {
@@ -234,6 +241,7 @@ enum Names {
     static let bridge = "br0"
     static let uplink = Uplink.innerName
     static let tunnel = "vx0"
+    static let publicTunnel = "vx1"
 }
 
 enum RouteType {

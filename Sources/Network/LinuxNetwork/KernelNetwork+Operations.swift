@@ -15,6 +15,7 @@ extension KernelNetwork {
         case .closeTunnel(let id): try closeTunnel(id)
         case .openTunnel(let network, let tunnel): try openTunnel(network, tunnel)
         case .setMTU(let network): try setMTU(network)
+        case .setPublicTunnel(let network, let tunnel): try setPublicTunnel(network, tunnel)
         case .setForwarding(let id, let changes): try setForwarding(id, changes)
         case .closeUplink(let id): try closeUplink(id)
         case .openUplink(let network, let uplink, let mac): try openUplink(network, uplink, mac: mac)
@@ -115,6 +116,9 @@ extension KernelNetwork {
     private func removeNetwork(_ id: String) {
         // A dying namespace holds its VXLAN identifier for a while: give it back now, or the network could not return.
         if observed.networks[id]?.tunnel != nil { try? networkHandles[id]?.netlink.deleteLink(Names.tunnel) }
+        if observed.networks[id]?.publicTunnel != nil {
+            try? networkHandles[id]?.netlink.deleteLink(Names.publicTunnel)
+        }
         networkHandles[id] = nil
         nftables.close(networkPath(id))
         portLinks = portLinks.filter { $0.value.networkID != id }

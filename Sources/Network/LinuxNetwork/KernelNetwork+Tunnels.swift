@@ -13,34 +13,49 @@ extension KernelNetwork {
     /// The device is made in the node's namespace and put into the network's, so that its datagrams use the node's
     /// addresses and routes. That of an encrypted network is made in the ``EncryptedUnderlay`` instead.
     func openTunnel(_ network: DesiredNetwork, _ tunnel: ObservedTunnel) throws(SwarmError) {
-        let vni = tunnel.vni
+        try open(Names.tunnel, of: network, tunnel)
+        observed.networks[network.id]?.tunnel = tunnel
+        observed.networks[network.id]?.forwarding.clear(publicDevice: false)
+    }
+
+    func setPublicTunnel(_ network: DesiredNetwork, _ tunnel: ObservedTunnel?) throws(SwarmError) {
+        if observed.networks[network.id]?.publicTunnel != nil {
+            try handles(network.id).netlink.deleteLink(Names.publicTunnel)
+        }
+        observed.networks[network.id]?.publicTunnel = nil
+        observed.networks[network.id]?.forwarding.clear(publicDevice: true)
+        guard let tunnel else { return }
+        try open(Names.publicTunnel, of: network, tunnel)
+        observed.networks[network.id]?.publicTunnel = tunnel
+    }
+
+    private func open(_ name: String, of network: DesiredNetwork, _ tunnel: ObservedTunnel) throws(SwarmError) {
         let sandbox = try handles(network.id).netlink
         let encrypted = EncryptedUnderlay.path(in: configuration.runDirectory)
         let underlay =
-            network.isEncrypted
+            tunnel.port == EncryptedTunnel.port
             ? try openInNetworkNamespace(encrypted) { () throws(SwarmError) in try NetlinkSocket() }
             : try startedHost().netlink
-        try createTunnel(underlay, vni, tunnel, network)
+        try createTunnel(underlay, name, tunnel, network)
         do throws(SwarmError) {
-            let index = try sandbox.index(of: Names.tunnel)
+            let index = try sandbox.index(of: name)
             try sandbox.setMaster(index, try sandbox.index(of: Names.bridge))
             try sandbox.stopLearning(index, "disable MAC learning on the tunnel of network \(network.name)")
             try sandbox.setUp(index, "bring up the tunnel of network \(network.name)")
         } catch {
-            try? sandbox.deleteLink(Names.tunnel)
+            try? sandbox.deleteLink(name)
             throw error
         }
-        observed.networks[network.id]?.tunnel = tunnel
-        observed.networks[network.id]?.forwarding = ForwardingTable()
     }
 
     private func createTunnel(
-        _ host: NetlinkSocket, _ vni: UInt32, _ tunnel: ObservedTunnel, _ network: DesiredNetwork
+        _ host: NetlinkSocket, _ name: String, _ tunnel: ObservedTunnel, _ network: DesiredNetwork
     ) throws(SwarmError) {
+        let vni = tunnel.vni
         for attempt in 1...Self.tunnelAttempts {
             do throws(SwarmError) {
                 try host.createTunnel(
-                    Names.tunnel, vni: vni, tunnel, mtu: network.mtu, namespace: networkPath(network.id))
+                    name, vni: vni, tunnel, mtu: network.mtu, namespace: networkPath(network.id))
                 contested.remove(vni)
                 return
             } catch {
@@ -57,17 +72,20 @@ extension KernelNetwork {
     func closeTunnel(_ id: String) throws(SwarmError) {
         try handles(id).netlink.deleteLink(Names.tunnel)
         observed.networks[id]?.tunnel = nil
-        observed.networks[id]?.forwarding = ForwardingTable()
+        observed.networks[id]?.forwarding.clear(publicDevice: false)
     }
 
     /// One bad entry keeps none of the others away.
     func setForwarding(_ id: String, _ changes: [ForwardingChange]) throws(SwarmError) {
         let socket = try handles(id).netlink
         let index = try socket.index(of: Names.tunnel)
-        var failure: SwarmError?
+        var (publicIndex, failure): (Int32?, SwarmError?)
         for change in changes {
             do throws(SwarmError) {
-                try socket.change(change, index)
+                if change.isOfPublicDevice, publicIndex == nil {
+                    publicIndex = try socket.index(of: Names.publicTunnel)
+                }
+                try socket.change(change, change.isOfPublicDevice ? publicIndex ?? 0 : index)
                 observed.networks[id]?.forwarding.apply(change)
             } catch { failure = failure ?? error }
         }

@@ -104,15 +104,16 @@ package struct KernelWireGuard {
 
     private static func encode(_ peer: WireGuardPeer, into attributes: inout NetlinkPayload) {
         attributes.put(Peer.publicKey, peer.publicKey.bytes)
+        if peer.sendsKeepalives { attributes.put(Peer.keepalive, WireGuardPeer.keepaliveSeconds) }
+        guard let host = peer.endpoint else { return }
         attributes.put(Peer.flags, Peer.replaceAllowed)
         // struct sockaddr_in
         var endpoint = NetlinkPayload()
         endpoint.append(UInt16(AF_INET))
         endpoint.append(peer.port.bigEndian)
-        endpoint.append(peer.address.value.bigEndian)
+        endpoint.append(host.value.bigEndian)
         endpoint.append(UInt64(0))
         attributes.put(Peer.endpoint, endpoint.bytes)
-        if peer.sendsKeepalives { attributes.put(Peer.keepalive, WireGuardPeer.keepaliveSeconds) }
         attributes.nest(Peer.allowed | nested) { list in
             list.nest(nested) { entry in
                 entry.put(Allowed.family, UInt16(AF_INET))

@@ -67,13 +67,13 @@ extension NetlinkSocket {
         let bridge = UInt8(AF_BRIDGE)
         let inet = UInt8(AF_INET)
         switch entry {
-        case .setTunnel(let mac, let node):
+        case .setTunnel(let mac, let node), .setPublicTunnel(let mac, let node):
             // bridge fdb replace MAC dev vx0 dst NODE self permanent
             var payload = NetlinkPayload.neighbour(bridge, index, NUD_PERMANENT | NUD_NOARP, NTF_SELF)
             payload.put(Int(NDA_LLADDR), mac.bytes)
             payload.put(Int(NDA_DST), node)
             try setEntry(payload, "add a VXLAN forwarding entry for \(mac) to \(node)")
-        case .setBridged(let mac):
+        case .setBridged(let mac), .setPublicBridged(let mac):
             // bridge fdb replace MAC dev vx0 master static
             var payload = NetlinkPayload.neighbour(bridge, index, NUD_NOARP, NTF_MASTER)
             payload.put(Int(NDA_LLADDR), mac.bytes)
@@ -88,11 +88,11 @@ extension NetlinkSocket {
             var payload = NetlinkPayload.neighbour(inet, index, 0, 0)
             payload.put(Int(NDA_DST), address)
             try removeEntry(payload, "remove neighbour \(address)")
-        case .removeBridged(let mac):
+        case .removeBridged(let mac), .removePublicBridged(let mac):
             var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_MASTER)
             payload.put(Int(NDA_LLADDR), mac.bytes)
             try removeEntry(payload, "remove the bridge forwarding entry for \(mac)")
-        case .removeTunnel(let mac):
+        case .removeTunnel(let mac), .removePublicTunnel(let mac):
             var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_SELF)
             payload.put(Int(NDA_LLADDR), mac.bytes)
             try removeEntry(payload, "remove the VXLAN forwarding entry for \(mac)")

@@ -17,12 +17,20 @@ package struct NetworkReader: Sendable {
         return (mac, link.mtu)
     }
 
+    /// The entries of both VXLAN devices, as one table.
     package func forwarding() throws(SwarmError) -> ForwardingTable {
         let socket = try netlink()
         guard let link = try socket.links().first(where: { $0.name == Names.tunnel }), link.isUp else {
             throw SwarmError(.notFound, "its VXLAN device is missing or down")
         }
-        return try socket.forwarding(link.index)
+        var table: ForwardingTable = try socket.forwarding(link.index)
+        guard let second = try socket.links().first(where: { $0.name == Names.publicTunnel }), second.isUp else {
+            return table
+        }
+        let entries: ForwardingTable = try socket.forwarding(second.index)
+        table.tunnels.merge(entries.tunnels) { _, encrypted in encrypted }
+        table.bridged.formUnion(entries.bridged)
+        return table
     }
 
     /// All nftables tables, as `nft list ruleset` prints them.

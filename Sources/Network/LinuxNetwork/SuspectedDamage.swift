@@ -77,7 +77,7 @@ struct SuspectedDamage: Equatable {
             let wentDown: Bool = changed != .max && changed & ~flags & UInt32(IFF_UP) != 0
             guard message.type == RTM_DELLINK || wentDown else { return false }
             let name: String = body.dropFirst(16).attribute(IFLA_IFNAME)?.cString ?? ""
-            return [Names.bridge, Names.uplink, Names.tunnel].contains(name)
+            return [Names.bridge, Names.uplink, Names.tunnel, Names.publicTunnel].contains(name)
                 || isContainerLink(Int32(bitPattern: body.hostInteger(at: 4)))
         case RTM_NEWNETCONF: return body.dropFirst(4).attribute(NETCONFA_FORWARDING)?.hostInteger(at: 0) == 0
         case RTM_NEWROUTE, RTM_DELROUTE, RTM_DELADDR: return message.sender != ownPort

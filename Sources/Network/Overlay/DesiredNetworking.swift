@@ -81,6 +81,8 @@ package struct DesiredNetwork: Sendable, Equatable {
     package var ipv6: IPv6Mapping?
     /// Whether its traffic between nodes goes through WireGuard; see ``EncryptedTunnel``.
     package var isEncrypted = false
+    /// Nil unless the network needs a second, encrypted VXLAN device for the peers beyond public links.
+    package var publicLinks: LinkEncryption?
 
     package init(
         id: String, name: String, subnet: IPv4Subnet, gateway: IPv4Address, mtu: Int, vni: UInt32?,

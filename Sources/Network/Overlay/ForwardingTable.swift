@@ -10,6 +10,9 @@ package struct ForwardingTable: Sendable, Equatable {
     package var bridged: Set<MACAddress> = []
     /// What the VXLAN device answers to ARP.
     package var neighbours: [IPv4Address: MACAddress] = [:]
+    /// As ``tunnels`` and ``bridged``, of the encrypted device for public links. The other one answers ARP for both.
+    package var publicTunnels: [MACAddress: IPv4Address] = [:]
+    package var publicBridged: Set<MACAddress> = []
 
     package init() {}
 
@@ -26,12 +29,38 @@ package struct ForwardingTable: Sendable, Equatable {
         for node in doors { tunnels[MACAddress(doorOf: node)] = node }
         bridged = Set(tunnels.keys)
     }
+
+    /// Moves the entries of these nodes to the device for public links.
+    mutating func encrypt(where isPublic: (IPv4Address) -> Bool) {
+        let nodes: Set<IPv4Address> = Set(tunnels.values).filter(isPublic)
+        publicTunnels = tunnels.filter { nodes.contains($0.value) }
+        tunnels = tunnels.filter { !nodes.contains($0.value) }
+        (bridged, publicBridged) = (Set(tunnels.keys), Set(publicTunnels.keys))
+    }
+
+    /// Drops the entries that end with a device.
+    package mutating func clear(publicDevice: Bool) {
+        if publicDevice {
+            (publicTunnels, publicBridged) = ([:], [])
+        } else {
+            (tunnels, bridged, neighbours) = ([:], [], [:])
+        }
+    }
 }
 
 /// One entry of a network's forwarding table that comes, changes or goes.
 package enum ForwardingChange: Sendable, Equatable {
     case setTunnel(MACAddress, IPv4Address), setBridged(MACAddress), setNeighbour(IPv4Address, MACAddress)
     case removeNeighbour(IPv4Address), removeBridged(MACAddress), removeTunnel(MACAddress)
+    case setPublicTunnel(MACAddress, IPv4Address), setPublicBridged(MACAddress)
+    case removePublicBridged(MACAddress), removePublicTunnel(MACAddress)
+
+    package var isOfPublicDevice: Bool {
+        switch self {
+        case .setPublicTunnel, .setPublicBridged, .removePublicBridged, .removePublicTunnel: true
+        case .setTunnel, .setBridged, .setNeighbour, .removeNeighbour, .removeBridged, .removeTunnel: false
+        }
+    }
 }
 
 extension ForwardingTable {
@@ -42,8 +71,11 @@ extension ForwardingTable {
         let tunnels = self.tunnels.filter { old.tunnels[$0.key] != $0.value }.sorted { $0.key < $1.key }
         let bridged = self.bridged.subtracting(old.bridged).sorted()
         let neighbours = self.neighbours.filter { old.neighbours[$0.key] != $0.value }.sorted { $0.key < $1.key }
-        return tunnels.map { .setTunnel($0.key, $0.value) } + bridged.map { .setBridged($0) }
-            + neighbours.map { .setNeighbour($0.key, $0.value) }
+        var changes: [ForwardingChange] = tunnels.map { .setTunnel($0.key, $0.value) } + bridged.map { .setBridged($0) }
+        changes += publicTunnels.filter { old.publicTunnels[$0.key] != $0.value }.sorted { $0.key < $1.key }
+            .map { .setPublicTunnel($0.key, $0.value) }
+        changes += publicBridged.subtracting(old.publicBridged).sorted().map { .setPublicBridged($0) }
+        return changes + neighbours.map { .setNeighbour($0.key, $0.value) }
     }
 
     /// The entries of `old` that this table no longer has, in the opposite order.
@@ -52,14 +84,25 @@ extension ForwardingTable {
         let neighbours = old.neighbours.keys.filter { self.neighbours[$0] == nil }.sorted()
         let bridged = old.bridged.subtracting(self.bridged).sorted()
         let tunnels = old.tunnels.keys.filter { self.tunnels[$0] == nil }.sorted()
-        return neighbours.map { .removeNeighbour($0) } + bridged.map { .removeBridged($0) }
-            + tunnels.map { .removeTunnel($0) }
+        var changes: [ForwardingChange] = neighbours.map { .removeNeighbour($0) } + bridged.map { .removeBridged($0) }
+        changes += old.publicBridged.subtracting(publicBridged).sorted().map { .removePublicBridged($0) }
+        changes += old.publicTunnels.keys.filter { publicTunnels[$0] == nil }.sorted().map { .removePublicTunnel($0) }
+        return changes + tunnels.map { .removeTunnel($0) }
     }
 
     package mutating func apply(_ change: ForwardingChange) {
         switch change {
         case .setTunnel(let mac, let node): tunnels[mac] = node
-        case .setBridged(let mac): bridged.insert(mac)
+        // A bridge has one entry for an address, which moves between its ports in one step.
+        case .setBridged(let mac):
+            bridged.insert(mac)
+            publicBridged.remove(mac)
+        case .setPublicBridged(let mac):
+            publicBridged.insert(mac)
+            bridged.remove(mac)
+        case .setPublicTunnel(let mac, let node): publicTunnels[mac] = node
+        case .removePublicBridged(let mac): publicBridged.remove(mac)
+        case .removePublicTunnel(let mac): publicTunnels[mac] = nil
         case .setNeighbour(let address, let mac): neighbours[address] = mac
         case .removeNeighbour(let address): neighbours[address] = nil
         case .removeBridged(let mac): bridged.remove(mac)

@@ -100,7 +100,7 @@ struct HostPlanner {
     /// The host's table without its ports.
     private func frame() -> HostRuleset {
         var ruleset: HostRuleset = HostRuleset()
-        ruleset.tunnel = desired.tunnel
+        ruleset.tunnel = desired.clearTunnel
         if let tunnel = desired.tunnel {
             ruleset.tracksTunnel = tunnel.port != observed.statelessPort
             ruleset.hasTunnelAddress = observed.host.addresses.contains(tunnel.address)

@@ -120,7 +120,7 @@ package struct HostRuleset: Sendable, Equatable {
             // packets, and none that are meant for other hosts.
             RuleChain(
                 name: "tunnels", hook: "filter hook input priority raw",
-                rules: tunnel.map { ["udp dport \($0.port) ip saddr != @members drop"] } ?? []),
+                rules: tunnel.map { ["udp dport \($0.port) ip saddr != @members \(LinkProbe.isNoProbe) drop"] } ?? []),
         ]
     }
 

@@ -24,7 +24,7 @@ package enum IngressFilter {
                 name: "forward", hook: "filter hook forward priority -200",
                 rules: [
                     "\(RuleText.fromDoor) accept", "oifname \(tasks) drop", "\(RuleText.toDoor) accept",
-                    "oifname \"vx0\" drop",
+                    "oifname \"vx*\" drop",
                 ]),
         ]
         return WholeTable(name: "bridge swarm_ingress", content: chains.map(\.declaration).joined())

@@ -11,6 +11,8 @@ package enum NetworkOperation: Sendable, Equatable {
     case closeTunnel(networkID: String)
     /// Makes the VXLAN device, empty of entries.
     case openTunnel(DesiredNetwork, ObservedTunnel)
+    /// Replaces the encrypted VXLAN device for the peers beyond public links with an empty one, or removes it.
+    case setPublicTunnel(DesiredNetwork, ObservedTunnel?)
     /// Gives all links of the network the size of packet that it carries.
     case setMTU(DesiredNetwork)
     case setForwarding(networkID: String, [ForwardingChange])
@@ -54,7 +56,7 @@ package enum NetworkOperation: Sendable, Equatable {
         case .attach(let attachment): .sandbox(attachment.port.sandboxID)
         case .detach(_, let port): .sandbox(port.sandboxID)
         case .createNetwork(let network, _), .openUplink(let network, _, _), .openTunnel(let network, _),
-            .setMTU(let network), .removeHostRoute(let network):
+            .setPublicTunnel(let network, _), .setMTU(let network), .removeHostRoute(let network):
             .network(network.id)
         case .closeTunnel(let id), .setForwarding(let id, _), .closeUplink(let id), .addHostRoute(let id, _),
             .setGateway(let id, _),
@@ -73,6 +75,8 @@ package enum NetworkOperation: Sendable, Equatable {
         case .detach(let network, let port): "removed interface \(port) from network \(network)"
         case .closeTunnel(let id): "removed the tunnel of network \(id)"
         case .openTunnel(let network, _): "created the tunnel of network \(network.name)"
+        case .setPublicTunnel(let network, let tunnel):
+            "\(tunnel == nil ? "removed" : "created") the tunnel of network \(network.name) for public links"
         case .setMTU(let network): "set the packet size of network \(network.name) to \(network.mtu)"
         case .setForwarding(let id, let changes): "changed \(changes.count) forwarding entries of network \(id)"
         case .createNetwork(let network, _): "created the namespace of network \(network.name)"

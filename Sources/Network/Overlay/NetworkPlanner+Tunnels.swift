@@ -26,9 +26,17 @@ extension NetworkPlanner {
     ) {
         let found = observed.networks[network.id]?.tunnel
         let wanted = wantedTunnel(network, tunnel, observed)
-        guard found != wanted else { return }
-        if found != nil { plan.operations.append(.closeTunnel(networkID: network.id)) }
-        if let wanted { plan.operations.append(.openTunnel(network, wanted)) }
+        if found != wanted {
+            if found != nil { plan.operations.append(.closeTunnel(networkID: network.id)) }
+            if let wanted { plan.operations.append(.openTunnel(network, wanted)) }
+        }
+        guard observed.networks[network.id]?.publicTunnel != wantedPublicTunnel(network) else { return }
+        plan.operations.append(.setPublicTunnel(network, wantedPublicTunnel(network)))
+    }
+
+    private static func wantedPublicTunnel(_ network: DesiredNetwork) -> ObservedTunnel? {
+        guard let vni = network.vni, network.publicLinks != nil else { return nil }
+        return ObservedTunnel(vni: vni, port: EncryptedTunnel.port, address: nil, isBridged: true)
     }
 
     /// Behind NAT no link has the data-path address, and the kernel chooses the source address by route.
@@ -47,10 +55,11 @@ extension NetworkPlanner {
     static func kept(
         _ network: DesiredNetwork, _ tunnel: DesiredTunnel?, _ observed: ObservedNetworking
     ) -> ForwardingTable {
-        guard let found = observed.networks[network.id], found.tunnel == wantedTunnel(network, tunnel, observed) else {
-            return ForwardingTable()
-        }
-        return found.forwarding
+        guard let found = observed.networks[network.id] else { return ForwardingTable() }
+        var table = found.forwarding
+        if found.tunnel != wantedTunnel(network, tunnel, observed) { table.clear(publicDevice: false) }
+        if found.publicTunnel != wantedPublicTunnel(network) { table.clear(publicDevice: true) }
+        return table
     }
 
     /// - Parameter members: what runs here is never sought elsewhere, whatever others still believe.
@@ -59,8 +68,10 @@ extension NetworkPlanner {
     ) -> ForwardingTable {
         guard network.vni != nil, let tunnel else { return ForwardingTable() }
         let remotes = network.remotes.nodesByAddress.filter { !members.contains($0.key) && $0.value != tunnel.address }
-        return ForwardingTable(
+        var table = ForwardingTable(
             remotes: remotes, doors: network.isIngress ? tunnel.peers.subtracting([tunnel.address]) : [])
+        if network.encryptsPublicLinks { table.encrypt(where: tunnel.isPublic) }
+        return table
     }
 
     /// Ways must exist before a balancer uses them, and go when none does any more; but an address that is now here
@@ -69,7 +80,10 @@ extension NetworkPlanner {
         _ network: DesiredNetwork, _ members: Set<IPv4Address>, _ tunnel: DesiredTunnel?,
         _ observed: ObservedNetworking, since applied: AppliedNetwork?
     ) -> (early: [ForwardingChange], late: [ForwardingChange]) {
-        let keepsDevice = observed.networks[network.id]?.tunnel == wantedTunnel(network, tunnel, observed)
+        let found = observed.networks[network.id]
+        let keepsDevice =
+            found?.tunnel == wantedTunnel(network, tunnel, observed)
+            && found?.publicTunnel == wantedPublicTunnel(network)
         let (old, wanted) =
             (keepsDevice ? applied : nil)?.forwardingTables(for: network, members: members, tunnel: tunnel)
             ?? (kept(network, tunnel, observed), forwarding(network, members, tunnel))
@@ -96,10 +110,11 @@ extension ForwardingChange {
     fileprivate func concerns(_ members: Set<IPv4Address>) -> Bool {
         switch self {
         case .removeNeighbour(let address): members.contains(address)
-        case .removeBridged(let mac), .removeTunnel(let mac):
+        case .removeBridged(let mac), .removeTunnel(let mac), .removePublicBridged(let mac),
+            .removePublicTunnel(let mac):
             members.contains(IPv4Address(UInt32(truncatingIfNeeded: mac.value)))
                 && mac == MACAddress(derivedFrom: IPv4Address(UInt32(truncatingIfNeeded: mac.value)))
-        case .setTunnel, .setBridged, .setNeighbour: false
+        case .setTunnel, .setBridged, .setNeighbour, .setPublicTunnel, .setPublicBridged: false
         }
     }
 }

@@ -77,7 +77,7 @@ package enum NetworkPlanner {
         for id in desired.networks.keys.sorted() {
             guard var network = desired.networks[id] else { continue }
             if network.vni != nil, desired.tunnel != nil {
-                network.mtu = min(network.mtu, max(carried - network.tunnelOverhead, smallestMTU))
+                network.mtu = network.mtu(over: carried)
             } else if network.parent == nil, !network.isInternal, !network.hasFixedMTU,
                 let egress = observed.host.defaultMTU ?? underlay
             {

@@ -32,6 +32,8 @@ package struct ObservedNetwork: Sendable, Equatable {
     /// The MTU of all links on this side; 0 when they differ.
     package var mtu: Int = 0
     package var tunnel: ObservedTunnel?
+    /// The encrypted device for the peers beyond public links.
+    package var publicTunnel: ObservedTunnel?
     package var forwarding = ForwardingTable()
     package var uplink: ObservedUplink?
     package var virtualIPs: Set<IPv4Address> = []

@@ -100,13 +100,7 @@ extension EngineRoutes {
         guard !listen.isEmpty else {
             throw SwarmError(.invalidArgument, "invalid ListenAddr \"\": invalid empty address")
         }
-        var advertise = body.AdvertiseAddr ?? ""
-        if advertise.isEmpty {
-            // A member that forces a new cluster keeps its address.
-            let isMember = await !node.localState().nodeID.isEmpty
-            if body.ForceNewCluster != true || !isMember { advertise = node.facts.defaultAddress }
-        }
-        var asked = SwarmInitialization(listenAddress: listen, advertiseAddress: advertise)
+        var asked = SwarmInitialization(listenAddress: listen, advertiseAddress: body.AdvertiseAddr ?? "")
         asked.dataPathAddress = body.DataPathAddr ?? ""
         asked.dataPathPort = body.DataPathPort ?? 0
         if asked.dataPathPort != 0 && !(1024...49151).contains(asked.dataPathPort) {

@@ -69,6 +69,8 @@ enum ClusterCall {
 struct RootsAnswer: Codable, Sendable {
     /// PEM.
     var roots: String
+    /// Whether the manager has one. Nil if it cannot test a joining node's path.
+    var hasPublicAddress: Bool?
 }
 
 struct EnrolmentRequest: Codable, Sendable {

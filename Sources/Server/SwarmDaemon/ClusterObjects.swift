@@ -47,6 +47,7 @@ enum ClusterObjects {
         ingress.spec = NetworkSpec(
             name: "ingress", labels: [:], driverConfiguration: Driver(name: "overlay"), ingress: true,
             ipamOptions: IPAM(driver: Driver(name: "default")), scope: "swarm")
+        ingress.linkEncryption = .required
         return [.create(.cluster(cluster)), .create(.node(node)), .create(.network(ingress))]
     }
 }

@@ -1,3 +1,5 @@
+import Overlay
+import Reports
 import SwarmCore
 
 /// Where this node listens, where others reach it, and where its tunnels end.
@@ -68,6 +70,17 @@ extension NodeRecord {
         address = "\(host)\(address.dropFirst(inUse.count))"
         return host == wanted.host ? Duration.zero : AskedAddress.patience
     }
+
+    /// The data-path address, and the public one for the peers that cannot reach it.
+    var tunnelEnds: NodeKeys? {
+        guard let address = IPv4Address(dataPathAddress) else { return nil }
+        var ends = NodeKeys(address: address)
+        let advertised: IPv4Address? = IPv4Address(HostAndPort.host(of: advertiseAddress))
+        if !DataPath.isPublic(address), advertised.map(DataPath.isPublic) == true { ends.publicAddress = advertised }
+        return ends
+    }
+
+    var hasPublicAddress: Bool { tunnelEnds.map { DataPath.isPublic($0.publicAddress ?? $0.address) } ?? false }
 
     /// Where tunnels to the peers end, as far as they said so.
     var peerDataPaths: [String: IPv4Address] {

@@ -51,6 +51,9 @@ struct NodeRecord: Codable, Sendable, Equatable {
     var servingEndpoints: [String]?
     /// Roughly when a leader last had this disk as the node. It tells an old clone from the original.
     var servedUntil: Timestamp?
+    /// This node's WireGuard keys and those of its peers, sealed with its storage keys; base 64. With them, a reboot
+    /// needs no leader.
+    var sealedMesh: String?
 
     static func load(from path: String) throws(SwarmError) -> NodeRecord? {
         guard FileManager.default.fileExists(atPath: path) else { return nil }

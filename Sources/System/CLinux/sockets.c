@@ -2,6 +2,7 @@
 #include "clinux_sockets.h"
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/filter.h>
 #include <net/if.h>
 #include <netinet/if_ether.h>
 #include <netinet/in.h>
@@ -105,6 +106,20 @@ void clinux_ask_neighbour(uint32_t address) {
 
 int clinux_open_raw(int is_ipv6) {
     return socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW);
+}
+
+int clinux_open_raw_udp(uint32_t magic) {
+    // The first instruction reads the length of the IP header.
+    struct sock_filter code[] = {BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 0), BPF_STMT(BPF_LD | BPF_W | BPF_IND, 8),
+                                 BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, magic, 0, 1), BPF_STMT(BPF_RET | BPF_K, 128),
+                                 BPF_STMT(BPF_RET | BPF_K, 0)};
+    struct sock_fprog program = {.len = sizeof code / sizeof *code, .filter = code};
+    int descriptor = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_UDP);
+    if (descriptor < 0 || setsockopt(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0) {
+        return descriptor;
+    }
+    close(descriptor);
+    return -1;
 }
 
 int clinux_send_ack(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,

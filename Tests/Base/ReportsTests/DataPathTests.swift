@@ -4,12 +4,12 @@ import Testing
 
 struct DataPathTests {
     /// `links` is like `eth0=192.0.2.1 eth1=10.0.0.1`.
-    private func path(_ address: String, _ links: String, _ overlays: DataPath.Overlays) throws -> DataPath {
+    private func path(_ address: String, _ links: String) throws -> DataPath {
         let interfaces: [(name: String, address: IPv4Address)] = try links.split(separator: " ").map { link in
             let parts: [String] = link.split(separator: "=").map { String($0) }
             return (parts[0], try #require(IPv4Address(parts[1])))
         }
-        return DataPath(try #require(IPv4Address(address)), among: interfaces, overlays: overlays)
+        return DataPath(try #require(IPv4Address(address)), among: interfaces)
     }
 
     @Test(arguments: [
@@ -23,33 +23,16 @@ struct DataPathTests {
         ("eth0=203.0.113.4 eth1=198.51.100.4 eth2=169.254.1.1 lo=10.0.0.1 eth3=172.32.0.1", ""),
     ])
     func `only other links to other machines count as private`(links: String, expected: String) throws {
-        let found: DataPath = try path("203.0.113.4", links, .clearOnOnlyNode)
+        let found: DataPath = try path("203.0.113.4", links)
         #expect(found.privateLinks.map(\.description).joined(separator: ", ") == expected)
-        #expect((found.note == nil) == expected.isEmpty)
     }
 
-    @Test(arguments: ["10.0.0.4", "100.64.0.1", "198.18.0.11", "127.0.0.1", "192.168.0.1"])
-    func `a private data path has no note`(address: String) throws {
-        #expect(try path(address, "eth0=203.0.113.4 eth1=\(address) eth2=10.1.0.4", .clearBetweenNodes).note == nil)
-    }
-
-    @Test func `the note names both addresses, and a remedy that fits the swarm`() throws {
-        let links = "eth0=203.0.113.4 eth1=10.0.0.4"
-        let note: Finding = try #require(try path("203.0.113.4", links, .clearBetweenNodes).note)
-        #expect(note.status == .note)
-        #expect(
-            note.message == "this node uses the public address 203.0.113.4 (eth0), not the private 10.0.0.4 (eth1), so "
-                + "overlay networks cross the public link in clear text")
-        #expect(note.remedy?.hasPrefix("have every node join") == true)
-        #expect(try path("203.0.113.4", links, .clearOnOnlyNode).note?.remedy?.hasPrefix("before other nodes") == true)
-        #expect(try path("203.0.113.4", links, .allEncrypted).note == nil)
-    }
-
-    @Test func `a node without a private address is noted only while clear overlays span nodes`() throws {
-        for overlays in [DataPath.Overlays.noSwarm, .allEncrypted, .clearOnOnlyNode, .clearWithinNode] {
-            #expect(try path("203.0.113.4", "eth0=203.0.113.4", overlays).note == nil)
-        }
-        let note: Finding? = try path("203.0.113.4", "eth0=203.0.113.4", .clearBetweenNodes).note
-        #expect(note?.remedy == DataPath.encryptionRemedy)
+    @Test(arguments: [
+        ("10.0.0.4", "192.168.0.1", false), ("100.64.0.1", "198.18.0.11", false), ("203.0.113.4", "203.0.113.4", false),
+        ("10.0.0.4", "203.0.113.4", true), ("203.0.113.4", "10.0.0.4", true), ("203.0.113.4", "203.0.113.5", true),
+    ])
+    func `a link is public if one of its ends is`(one: String, other: String, isPublic: Bool) throws {
+        let (one, other) = (try #require(IPv4Address(one)), try #require(IPv4Address(other)))
+        #expect(DataPath.isPublic(between: one, and: other) == isPublic)
     }
 }

@@ -132,7 +132,7 @@ cluster cut 4
 cluster ctl 4 swarm restore --passphrase-file "${backup%.backup}.passphrase" "$backup" >/dev/null
 is "the restored service" web "$(cluster ctl 4 service ls --format '{{.Name}}')"
 
-echo "== at a terminal, a server with a public address is offered its private one (at $SECONDS s)"
+echo "== a server with a public address uses its private one for overlays (at $SECONDS s)"
 cluster ctl 4 swarm leave --force >/dev/null
 cluster run 4 ip -batch - <<'END'
 link add public0 type bridge
@@ -142,6 +142,6 @@ route replace default via 203.0.113.1
 END
 on_server 4 systemctl restart swarmd
 cluster heal 4
-client sh -c 'echo y | script -qec "swarmctl node add --new-swarm --package next.deb root@server4" /dev/null' |
-  finds -F 'public address 203.0.113.4 (public0) and the private 198.18.0.14 (eth0)' || fail "node add did not ask"
-is "the swarm's address" 198.18.0.14 "$(cluster ctl 4 info --format '{{.Swarm.NodeAddr}}')"
+client swarmctl node add --new-swarm --package next.deb root@server4 >/dev/null
+is "the swarm's data path" 198.18.0.14 \
+  "$(curl -sS --unix-socket "$CLUSTER_DIR/n4/swarmd.sock" http://swarmd/swarmd/data-path | jq -r .Link.Address)"

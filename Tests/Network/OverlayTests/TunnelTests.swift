@@ -153,7 +153,7 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(new.transactions(from: new, prefix: "swm-") == [])
         new.tunnel?.port = 4790
         let text = try #require(new.transactions(from: old, prefix: "swm-").first)
-        #expect(text.contains("tunnels udp dport 4790 ip saddr != @members drop"))
+        #expect(text.contains("tunnels udp dport 4790 ip saddr != @members \(LinkProbe.isNoProbe) drop"))
         #expect(text.contains("forward udp dport 4790 ip daddr @members ip saddr != @members drop"))
         #expect(text.contains("from_uplink udp dport 4790 fib saddr . iif oif missing drop"))
     }

@@ -18,6 +18,7 @@ struct CallRightsTests {
     }
 
     private static let open: Set = [
+        "encryption.path",
         "ca.roots", "ca.challenge", "ca.enrol", "ca.reenrol", "ca.managers", "node.addresses", "node.claim",
         "swarm.leader",
     ]

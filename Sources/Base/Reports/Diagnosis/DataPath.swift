@@ -13,17 +13,6 @@ package struct DataPath: Sendable, Equatable, Codable {
         enum CodingKeys: String, CodingKey { case address = "Address", interface = "Interface" }
     }
 
-    /// What a node knows of its swarm's overlays.
-    package enum Overlays: Sendable {
-        case noSwarm
-        case allEncrypted
-        /// One is not encrypted, and the swarm has no other node.
-        case clearOnOnlyNode
-        /// One is not encrypted, but has no tasks on other nodes for now.
-        case clearWithinNode
-        case clearBetweenNodes
-    }
-
     private static let maximumPrivateLinks = 3
     /// RFC 1918, the range for benchmarks, and last that of carriers' NAT and of Tailscale.
     private static let privateRanges: [IPv4Subnet] = [
@@ -34,16 +23,20 @@ package struct DataPath: Sendable, Equatable, Codable {
         NetworkChecks.linkPrefix, "docker", "podman", "cni", "nerdctl", "flannel", "cilium", "kube-", "virbr", "lxcbr",
         "lxdbr", "incusbr",
     ]
-    package static let encryptionRemedy = "create every overlay, ingress too, with `--opt encrypted`"
+    package static let clearTextRemedy: String =
+        "they are encrypted as soon as all nodes are upgraded and up, and have shaken hands on WireGuard's ports. "
+        + "`swarmctl doctor` on each node names the peers that it cannot reach. Remove nodes that are gone"
+    package static let clearTextProblem: Finding = .problem(
+        .routes, "overlay networks still cross public links in clear text", remedy: clearTextRemedy)
 
     package var link: Link
     package var isPublic: Bool
     /// Other links with a private address, the likeliest first. Empty unless the address is public.
     package var privateLinks: [Link]
-    /// Nil unless overlay traffic crosses a public link in clear text, or would do so needlessly.
+    /// Nil unless overlay traffic crosses a public link in clear text.
     package var note: Finding?
 
-    package init(_ address: IPv4Address, among interfaces: [(name: String, address: IPv4Address)], overlays: Overlays) {
+    package init(_ address: IPv4Address, among interfaces: [(name: String, address: IPv4Address)]) {
         let interface: String? = interfaces.first { $0.address == address }?.name
         (link, isPublic) = (Link(address: address, interface: interface), Self.isPublic(address))
         // A private address on the public link, such as DigitalOcean's anchor address, is no way around that link.
@@ -52,43 +45,21 @@ package struct DataPath: Sendable, Equatable, Codable {
             others.filter { range.contains($0.address) }.map { Link(address: $0.address, interface: $0.name) }
         }
         privateLinks = Array(found.prefix(Self.maximumPrivateLinks))
-        note = finding(overlays)
     }
 
     package static func isPublic(_ address: IPv4Address) -> Bool {
         !EgressRule.privateSubnets.contains { if case .v4(let range) = $0 { range.contains(address) } else { false } }
     }
 
+    /// Whether traffic between these data-path addresses counts as crossing a public link.
+    package static func isPublic(between one: IPv4Address, and other: IPv4Address) -> Bool {
+        one != other && (isPublic(one) || isPublic(other))
+    }
+
     /// Docker names its bridges `br-` and twelve digits of the network's ID.
     private static func isLocal(_ name: String) -> Bool {
         name == "lo" || localPrefixes.contains { name.hasPrefix($0) }
             || name.hasPrefix("br-") && name.count == 15 && name.dropFirst(3).allSatisfy(\.isHexDigit)
-    }
-
-    private func finding(_ overlays: Overlays) -> Finding? {
-        guard isPublic, overlays != .allEncrypted, overlays == .clearBetweenNodes || !privateLinks.isEmpty else {
-            return nil
-        }
-        let subject: String = overlays == .noSwarm ? "a swarm started here would use" : "this node uses"
-        let unused: String = privateLinks.map(\.description).joined(separator: " or ")
-        let message: String =
-            "\(subject) the public address \(link)" + (unused.isEmpty ? "" : ", not the private \(unused)")
-            + ", so overlay networks \(overlays == .clearBetweenNodes ? "" : "would ")cross the public link in clear "
-            + "text"
-        guard let address = privateLinks.first?.address else {
-            return .note(.routes, message, remedy: Self.encryptionRemedy)
-        }
-        let move: String =
-            switch overlays {
-            case .noSwarm: "pass `--advertise-addr \(address)` to `swarm init`"
-            case .clearOnOnlyNode:
-                "before other nodes join, run `swarmctl swarm init --force-new-cluster --advertise-addr \(address) "
-                    + "--data-path-addr \(address)`"
-            case .clearWithinNode, .clearBetweenNodes, .allEncrypted:
-                "have every node join with its private address (here `--advertise-addr \(address) --data-path-addr "
-                    + "\(address)`)"
-            }
-        return .note(.routes, message, remedy: move + ", or " + Self.encryptionRemedy)
     }
 
     enum CodingKeys: String, CodingKey {

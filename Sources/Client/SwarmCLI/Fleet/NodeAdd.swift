@@ -48,7 +48,6 @@ struct NodeAdd: Sendable {
             if installs { try await server.install(package, addsManagerPrograms: wantsManager) }
             if !isMember {
                 try await enter(request)
-                await AddressQuestion.warn(about: server.client, invocation.console)
             } else if state.version == package.version {
                 server.report("already in this swarm")
             } else {
@@ -104,18 +103,16 @@ struct NodeAdd: Sendable {
         let report: DoctorReport = try await wait.retry { try await server.client.get("/swarmd/doctor") }
         warn(about: report.findings.filter { $0.status == .note && $0.check == .firewall })
         try refuse(report.problems, "`swarmctl doctor` found problems there")
-        let chosen: String? = try await AddressQuestion.ask(about: server, joining: request?.RemoteAddrs, invocation)
         try await server.set(.adding, to: "")
-        guard var request else {
+        guard let request else {
             server.report("starting a new swarm")
             var body: SwarmInitBody = SwarmInitBody()
             body.ListenAddr = AddressArgument.listening(invocation.flags)
-            body.AdvertiseAddr = chosen ?? invocation.flag("advertise-addr") ?? ""
+            body.AdvertiseAddr = invocation.flag("advertise-addr") ?? ""
             body.DataPathAddr = invocation.flag("data-path-addr") ?? ""
             try await server.client.post("/swarm/init", body: body)
             return
         }
-        if let chosen { request.DataPathAddr = chosen }
         server.report("joining the swarm at \(manager.host)")
         do throws(SwarmError) { try await server.client.post("/swarm/join", body: request) } catch {
             // After a timeout, the daemon goes on joining.

@@ -476,6 +476,7 @@ package struct AgentMachine: Sendable {
         serviceIndex.update(to: serviceIndexInput)
         var networking = desiredNetworking(serviceIndex)
         networking.policy = policies.policy(for: assignment)
+        networking.setPublicLinks(of: assignment.networks)
         let view = nameSpaceView(serviceIndex)
         if mustApply || networking != lastNetworking || view != lastView {
             networkVersion += 1

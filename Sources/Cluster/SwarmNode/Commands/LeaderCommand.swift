@@ -16,6 +16,7 @@ package enum LeaderCommand: Sendable {
     case rotateSecret(ObjectID, version: UInt64, SecretSpec)
     /// Accepts the pending changes of the newest feature level.
     case confirmLevel
+    case encryptLinks(LinkEncryptionStep)
 
     /// Nil for any other request. Throws if a command cannot be read, so that it is never stored as a resource.
     package init?(_ request: ControlRequest) throws(SwarmError) {
@@ -28,6 +29,7 @@ package enum LeaderCommand: Sendable {
             case PlacementRequest.kind: self = .place(service: spec.name, try spec.payload(as: PlacementRequest.self))
             case ScalingStep.kind: self = .scale(service: spec.name, try spec.payload(as: ScalingStep.self))
             case FeatureUse.kind: self = .confirmLevel
+            case LinkEncryptionStep.kind: self = .encryptLinks(try spec.payload(as: LinkEncryptionStep.self))
             default: return nil
             }
         case .resource(.remove(Quarantine.kind, let id)): self = .release(id)
@@ -46,6 +48,7 @@ package enum LeaderCommand: Sendable {
         case .place(let id, let asked): .resource(.create(try CustomResourceSpec(name: id, asked)))
         case .scale(let id, let step): .resource(.create(try CustomResourceSpec(name: id, step)))
         case .rotateSecret(let id, let version, let spec): .updateSecret(id: id, version: version, spec)
+        case .encryptLinks(let step): .resource(.create(try CustomResourceSpec(name: "overlays", step)))
         case .confirmLevel: .resource(.create(try CustomResourceSpec(name: "confirm", FeatureUse(level: .newest))))
         }
     }
@@ -63,7 +66,7 @@ package enum LeaderCommand: Sendable {
             caller.role >= .operator ? nil : "that needs an operator"
         case .volume(.setLossPolicy), .confirmLevel:
             caller.role == .admin && caller.stacks == nil ? nil : "that needs an admin"
-        case .scale, .volume(.report), .volume(.noteCandidates), .volume(.noteMounted):
+        case .scale, .encryptLinks, .volume(.report), .volume(.noteCandidates), .volume(.noteMounted):
             caller.identity == .daemon && caller.role == .admin ? nil : "only nodes can do that"
         }
     }
@@ -80,6 +83,7 @@ package enum LeaderCommand: Sendable {
         case .place(_, let asked): asked.slot == nil ? "service.rebalance" : "service.reassign"
         case .scale: "service.autoscale"
         case .confirmLevel: "feature.confirm"
+        case .encryptLinks: "network.encrypt"
         case .rotateSecret: nil
         }
     }

@@ -74,6 +74,7 @@ package struct RequestHandler {
             return (try PlacementChange(store: store, principal: principal).actions(for: id, asked), .done)
         case .scale(let id, let step):
             return (try ScalingChange(store: store, principal: principal).actions(for: id, step), .done)
+        case .encryptLinks(let step): return (try step.actions(in: store), .done)
         case .confirmLevel: return (try StoreMigration(store).confirmation(), .done)
         case .rotateSecret(let id, let version, let spec):
             guard let secret = store.secrets[id] else { throw notFound("secret", id) }
@@ -257,6 +258,7 @@ package struct RequestHandler {
         }
         var network = Network(id: Identifier.random(using: &generator))
         network.spec = spec
+        if network.takesLinkSteps { network.linkEncryption = store.linkEncryption }
         if spec.isDualStack {
             network.ipv6Subnet = try IPv6Subnets(store.networks.sorted, shown: shown).claim(
                 try DualStack.subnet(in: spec.ipamOptions?.configs ?? []), using: &generator)

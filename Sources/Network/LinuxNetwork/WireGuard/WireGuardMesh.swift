@@ -11,7 +11,7 @@ package import SwarmCore
 /// Makes this node's WireGuard devices and their routes match its ``MeshState``.
 ///
 /// The state, with the private keys, is kept in a file in the run directory that only root can read. A restarted daemon
-/// continues from it and adopts the devices. A reboot erases it, and the node makes a new key.
+/// continues from it and adopts the devices. After a reboot, the daemon passes in its own copy.
 package actor WireGuardMesh {
     package struct Configuration: Sendable {
         /// The run directory of `KernelNetwork`.
@@ -42,6 +42,8 @@ package actor WireGuardMesh {
         package var isWorking: Bool
         /// The peers that were dropped because they are not members.
         package var droppedPeers: [String]
+        /// The encoded state with the private keys, as it was last saved.
+        package var state: [UInt8]?
     }
 
     /// Starting a process and reading a device block.
@@ -53,28 +55,34 @@ package actor WireGuardMesh {
     private let slots: [DeviceSlot]
     private var underlay: EncryptedUnderlay?
     private var state: MeshState?
-    private var saved: MeshState?
+    private var saved: (state: MeshState, bytes: [UInt8])?
     private var loggedError: String?
 
     package init(_ configuration: Configuration, logger: Logger) {
         (self.configuration, self.logger) = (configuration, logger)
         slots = [0, 1].map { DeviceSlot($0, configuration, logger: logger) }
-        let stored = FileManager.default.contents(atPath: configuration.stateFile)
-            .flatMap { try? JSONDecoder().decode(MeshState.self, from: $0) }
-        // Other nodes know a key together with its port, so another port takes a new key.
-        if stored?.firstPort == configuration.firstPort { state = stored }
+        state = Self.decode(FileManager.default.contents(atPath: configuration.stateFile), configuration)
     }
 
-    /// One pass over the devices. `address` is nil if it has not changed. Returns nil if the node has no state and no
-    /// address to start one with.
+    /// Continues from an earlier ``Snapshot/state``, unless the run directory had one.
+    package func restore(_ bytes: [UInt8]) { state = state ?? Self.decode(Data(bytes), configuration) }
+
+    private static func decode(_ data: Data?, _ configuration: Configuration) -> MeshState? {
+        let stored: MeshState? = data.flatMap { try? JSONDecoder().decode(MeshState.self, from: $0) }
+        // Other nodes know a key together with its port, so another port takes a new key.
+        return stored?.firstPort == configuration.firstPort ? stored : nil
+    }
+
+    /// One pass over the devices. `own` has the node's addresses, or is nil if they are not known. Returns nil if the
+    /// node has no state and no address to start one with.
     package func reconcile(
-        address: IPv4Address?, update: KeyUpdate?, isMember: @Sendable (String) -> Bool, now: @Sendable () -> Instant
+        own: NodeKeys?, update: KeyUpdate?, isMember: @Sendable (String) -> Bool, now: @Sendable () -> Instant
     ) -> Snapshot? {
-        if state == nil, let address, let key = makeKey() {
+        if state == nil, let address = own?.address, let key = makeKey() {
             state = MeshState(address: address, firstPort: configuration.firstPort, key: key)
         }
         guard var mesh = state else { return nil }
-        mesh.address = address ?? mesh.address
+        if let own { (mesh.address, mesh.publicAddress) = (own.address, own.publicAddress) }
         if let update, let key = makeKey() { mesh.merge(update, freshKey: key) }
         let dropped = mesh.keepPeers(where: isMember)
         var devices: [Int: ObservedDevice] = [:]
@@ -101,7 +109,7 @@ package actor WireGuardMesh {
         loggedError = failure?.description
         return Snapshot(
             report: mesh.report(implementation: slots.compactMap(\.implementation).first, error: loggedError),
-            sessions: mesh.sessions(devices), isWorking: !devices.isEmpty, droppedPeers: dropped)
+            sessions: mesh.sessions(devices), isWorking: !devices.isEmpty, droppedPeers: dropped, state: saved?.bytes)
     }
 
     /// Ends the processes, and removes the devices, the namespace and the keys.
@@ -151,11 +159,11 @@ package actor WireGuardMesh {
     }
 
     private func save(_ mesh: MeshState) throws(SwarmError) {
-        guard mesh != saved else { return }
+        guard mesh != saved?.state else { return }
         guard let content = try? JSONEncoder().encode(mesh) else {
             throw SwarmError(.internal, "failed to encode \(configuration.stateFile)")
         }
         try ProtectedFile.replace(configuration.stateFile, with: Array(content))
-        saved = mesh
+        saved = (mesh, Array(content))
     }
 }

@@ -6,7 +6,7 @@ import SwarmCore
 /// port closed until its rules exist.
 struct PortFilter: Sendable, Equatable {
     static let tableName = "bridge swarm_ports"
-    private static let tunnel = "\"vx0\""
+    private static let tunnels: [String] = ["\"vx0\"", "\"vx1\""]
 
     struct Port: Sendable, Equatable {
         var mac: MACAddress
@@ -28,7 +28,7 @@ struct PortFilter: Sendable, Equatable {
                 sets.append(("set guarded\(family.suffix)", "type ifname . \(family.addressType)"))
             }
         }
-        let all = [RuleElement(set: "open_ports", key: Self.tunnel)] + elements(of: Array(ports.keys))
+        let all = Self.tunnels.map { RuleElement(set: "open_ports", key: $0) } + elements(of: Array(ports.keys))
         return TableContent(name: Self.tableName, sets: sets, elements: all, chains: chains)
     }
 
@@ -74,7 +74,7 @@ struct PortFilter: Sendable, Equatable {
     /// Every rule names the EtherType, because the IP hooks do not see frames with a VLAN tag.
     private var sendingRules: [String] {
         var rules = [
-            "ether type ip iifname . ether saddr . ip saddr @pinned4 accept", "iifname \(Self.tunnel) accept",
+            "ether type ip iifname . ether saddr . ip saddr @pinned4 accept", "iifname \"vx*\" accept",
             "iifname . ether saddr != @pinned_macs drop",
             "ether type arp iifname . arp saddr ether . arp saddr ip @pinned4 accept",
             // A container on several networks may ask with its address on another one.

@@ -76,6 +76,14 @@ package struct KeyDirectory: Sendable {
         }.keys.sorted()
     }
 
+    /// The members that are down, and that others reach only with the previous generation, sorted.
+    ///
+    /// Their tasks may still run, and would lose their traffic at another rotation.
+    package func absentNodes(isUp: (String) -> Bool, isMember: (String) -> Bool) -> [String] {
+        Set(entries.filter { isUp($0.key) }.values.flatMap(\.peersOnOldKey)).filter { isMember($0) && !isUp($0) }
+            .sorted()
+    }
+
     package func isRotationDue(every interval: Duration, at time: Timestamp) -> Bool {
         // A date this far in the future is from a clock that was ahead.
         time - generation.startedAt >= interval || generation.startedAt - time > max(interval, .seconds(3600))

@@ -26,8 +26,15 @@ package struct NodeKeys: Sendable, Equatable, Codable {
     package var address: IPv4Address
     /// The older one first. Empty if the node has no working device.
     package var keys: [PublishedKey]
+    /// Where peers with a public address reach a node whose ``address`` is private.
+    package var publicAddress: IPv4Address?
 
     package init(address: IPv4Address, keys: [PublishedKey] = []) { (self.address, self.keys) = (address, keys) }
+
+    /// Where a node with the data-path address `sender` sends its WireGuard packets.
+    package func endpoint(for sender: IPv4Address) -> IPv4Address {
+        DataPath.isPublic(sender) ? publicAddress ?? address : address
+    }
 
     func key(of generation: UInt64) -> PublishedKey? { keys.first { $0.generation == generation } }
 
@@ -53,6 +60,10 @@ package struct KeyReport: Sendable, Equatable, Codable {
     package var implementation: WireGuardImplementation?
     /// Why one of the node's devices does not work.
     package var error: String?
+    /// The step that the node's networks have reached, while its swarm switches public links to encryption.
+    package var publicLinks: LinkEncryption?
+    /// At the first of those steps, the IDs of the nodes with which it has shaken hands.
+    package var connectedPeers: Set<String>?
 
     package init(node: NodeKeys) { self.node = node }
 
@@ -61,6 +72,7 @@ package struct KeyReport: Sendable, Equatable, Codable {
         guard node.keys.count <= 2, Set(node.keys.map(\.generation)).count == node.keys.count,
             node.keys.allSatisfy({ $0.port != 0 && $0.generation <= newest }), newest <= Self.generationMax,
             peersOnOldKey.count <= Self.peersMax, peersOnOldKey.allSatisfy({ $0.utf8.count <= 64 }),
+            connectedPeers?.count ?? 0 <= Self.peersMax, connectedPeers?.allSatisfy({ $0.utf8.count <= 64 }) != false,
             (error?.unicodeScalars.count ?? 0) <= Self.errorLengthMax
         else { throw SwarmError(.invalidArgument, "the node's report of its WireGuard keys is malformed") }
     }

@@ -5,7 +5,7 @@ package import SwarmCore
 ///
 /// A WireGuard device has one private key, so a rotation starts a second device on the other port. Both receive. The
 /// route to a peer moves to the new device after a handshake there. The old device drops the peer once both nodes have
-/// moved, and is removed with its last peer. A peer that does not take part keeps the old device until the next
+/// moved, and is removed with its last peer. A peer that does not take part keeps the old device until a forced
 /// rotation needs its port.
 package struct MeshState: Sendable, Equatable, Codable {
     /// How long the old device still accepts a peer that has moved, for packets that are under way.
@@ -33,6 +33,8 @@ package struct MeshState: Sendable, Equatable, Codable {
     }
 
     package var address: IPv4Address
+    /// See ``NodeKeys/publicAddress``.
+    package var publicAddress: IPv4Address?
     /// The port of slot 0. Slot 1 has the next one.
     package let firstPort: UInt16
     private var generation: KeyGeneration?
@@ -44,7 +46,7 @@ package struct MeshState: Sendable, Equatable, Codable {
     private var addedAt: [WireGuardKey: Instant] = [:]
 
     /// The instants mean nothing to another process.
-    private enum CodingKeys: String, CodingKey { case address, firstPort, generation, keys, peers }
+    private enum CodingKeys: String, CodingKey { case address, publicAddress, firstPort, generation, keys, peers }
 
     package init(address: IPv4Address, firstPort: UInt16, key: WireGuardKeyPair) {
         (self.address, self.firstPort) = (address, firstPort)
@@ -133,9 +135,11 @@ package struct MeshState: Sendable, Equatable, Codable {
             let known = peers.values.compactMap { peer -> WireGuardPeer? in
                 guard let key = key(of: peer, on: own) else { return nil }
                 let hasWaited = addedAt[key.publicKey].map { now - $0 >= Self.handshakeDelay } ?? false
-                return WireGuardPeer(
+                var known = WireGuardPeer(
                     publicKey: key.publicKey, address: peer.node.address, port: key.port,
                     sendsKeepalives: hasWaited || own.pair.publicKey < key.publicKey)
+                known.endpoint = peer.node.endpoint(for: address)
+                return known
             }
             return DesiredDevice(
                 slot: own.slot, privateKey: own.pair.privateKey, port: port(of: own),
@@ -157,6 +161,7 @@ package struct MeshState: Sendable, Equatable, Codable {
             PublishedKey(generation: $0.generation, publicKey: $0.pair.publicKey, port: port(of: $0))
         }
         var report = KeyReport(node: NodeKeys(address: address, keys: own))
+        report.node.publicAddress = publicAddress
         (report.generation, report.implementation) = (generation, implementation)
         report.error = error.map {
             String(String.UnicodeScalarView($0.unicodeScalars.prefix(KeyReport.errorLengthMax)))
@@ -192,9 +197,12 @@ package struct PeerSession: Sendable, Equatable {
         (self.lastHandshake, self.addedAt) = (lastHandshake, addedAt)
     }
 
-    /// A session lasts 180 s, and keepalives renew it before that. A new peer gets time for WireGuard's first retry.
+    /// A session lasts 180 s, and keepalives renew it before that.
+    package func isAlive(at time: Timestamp) -> Bool { lastHandshake != 0 && time.seconds - lastHandshake <= 200 }
+
+    /// A new peer gets time for WireGuard's first retry.
     package func hasFailed(at now: Instant, time: Timestamp) -> Bool {
         guard let addedAt, now - addedAt >= .seconds(7) else { return false }
-        return lastHandshake == 0 || time.seconds - lastHandshake > 200
+        return !isAlive(at: time)
     }
 }

@@ -14,10 +14,12 @@ package enum UserspaceProtocol {
         if let port = change.port { lines.append("listen_port=\(port)") }
         for key in change.removedPeers { lines += ["public_key=" + hexadecimal(key.bytes), "remove=true"] }
         for peer in change.peers {
-            lines += [
-                "public_key=" + hexadecimal(peer.publicKey.bytes), "endpoint=\(peer.address):\(peer.port)",
-                "replace_allowed_ips=true", "allowed_ip=\(peer.address)/32",
-            ]
+            lines.append("public_key=" + hexadecimal(peer.publicKey.bytes))
+            if let endpoint = peer.endpoint {
+                lines += [
+                    "endpoint=\(endpoint):\(peer.port)", "replace_allowed_ips=true", "allowed_ip=\(peer.address)/32",
+                ]
+            }
             if peer.sendsKeepalives { lines.append("persistent_keepalive_interval=\(WireGuardPeer.keepaliveSeconds)") }
         }
         return lines.joined(separator: "\n") + "\n\n"

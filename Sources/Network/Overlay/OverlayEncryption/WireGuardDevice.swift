@@ -7,13 +7,16 @@ package struct WireGuardPeer: Sendable, Equatable {
     package static let keepaliveSeconds: UInt16 = 25
 
     package var publicKey: WireGuardKey
-    /// The node's data-path address: its endpoint, and the only source address that it may use inside the tunnel.
+    /// The node's data-path address: the only source address that it may use inside the tunnel.
     package var address: IPv4Address
+    /// Where its packets go. Nil keeps the endpoint and the source address that the device has.
+    package var endpoint: IPv4Address?
     package var port: UInt16
     package var sendsKeepalives: Bool
 
     package init(publicKey: WireGuardKey, address: IPv4Address, port: UInt16, sendsKeepalives: Bool) {
         (self.publicKey, self.address, self.port, self.sendsKeepalives) = (publicKey, address, port, sendsKeepalives)
+        endpoint = address
     }
 }
 
@@ -61,10 +64,15 @@ package struct DesiredDevice: Sendable, Equatable {
         if found.privateKey != privateKey { change.privateKey = privateKey }
         if found.port != port { change.port = port }
         change.removedPeers = Set(found.peers.keys).subtracting(peers.map(\.publicKey)).sorted()
-        change.peers = peers.filter { peer in
-            guard let known = found.peers[peer.publicKey] else { return true }
-            return known.allowedAddresses != [IPv4Subnet(peer.address, prefixLength: 32)]
-                || peer.sendsKeepalives && !known.sendsKeepalives
+        change.peers = peers.compactMap { peer in
+            guard let known = found.peers[peer.publicKey],
+                known.allowedAddresses == [IPv4Subnet(peer.address, prefixLength: 32)]
+            else { return peer }
+            guard peer.sendsKeepalives, !known.sendsKeepalives else { return nil }
+            // A peer behind NAT answers only where its handshake came from.
+            var kept = peer
+            if known.lastHandshake > 0 { kept.endpoint = nil }
+            return kept
         }
         return change
     }

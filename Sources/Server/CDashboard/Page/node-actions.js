@@ -22,7 +22,7 @@ function instructions({ JoinTokens, DataPathPort }, address, role) {
     figure, h("div.actions", copyButton(/** @type {HTMLElement} */ (figure.lastChild))),
     h("p", roleNotes[role]),
     h("p", `Open these ports between all nodes: ${address.split(":").at(-1)}/tcp, ${DataPathPort || 4789}/udp, and `,
-      "the gossip port, which is 7946/tcp and 7946/udp by default. Encrypted networks also use 7947/udp and 7948/udp."),
+      "the gossip port, which is 7946/tcp and 7946/udp by default. Public links and encrypted networks also use 7947/udp and 7948/udp."),
     equivalentCommand(swarmctl("swarm", "join-token", role)));
 }
 

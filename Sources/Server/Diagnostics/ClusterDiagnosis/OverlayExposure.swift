@@ -1,36 +1,24 @@
+import Overlay
 package import Reports
 package import Store
 package import SwarmCore
 package import SwarmModel
 
-/// Whether overlay traffic crosses public links in clear text.
+/// The problem of `doctor --cluster` for a swarm that has not switched its public links to encryption yet.
 package enum OverlayExposure {
-    /// From a manager's store.
-    package static func overlays(in store: ObjectStore) -> DataPath.Overlays {
-        let clear: [Network] = store.networks.sorted.filter(isClear)
-        guard !clear.isEmpty else { return .allEncrypted }
-        guard store.nodes.count > 1 else { return .clearOnOnlyNode }
-        let spans: Bool =
-            clear.contains { $0.spec.ingress == true } || clear.contains { store.liveNodes(onNetwork: $0.id).count > 1 }
-        return spans ? .clearBetweenNodes : .clearWithinNode
-    }
-
-    /// From a worker's networks, which are nil until its first assignment. `ingress` is not encrypted by default.
-    package static func overlays(assigned networks: [Network]?) -> DataPath.Overlays {
-        networks?.contains(where: isClear) == false ? .allEncrypted : .clearBetweenNodes
-    }
-
-    /// The note of `doctor --cluster`.
+    /// Nil if the swarm has no public link.
     package static func finding(in store: ObjectStore, dataPaths: [ObjectID: IPv4Address]) -> Finding? {
-        let names: [String] = dataPaths.filter { store.isUp($0.key) && DataPath.isPublic($0.value) }
-            .map { store.name(ofNode: $0.key) }.sorted(by: Wording.precedes)
-        guard !names.isEmpty, overlays(in: store) == .clearBetweenNodes else { return nil }
-        var finding = Finding.note(
-            .routes, "\(Wording.list(names)): overlay networks cross the public link in clear text",
-            remedy: "run `swarmctl doctor` there to see a private address, or " + DataPath.encryptionRemedy)
-        finding.nodes = names
+        guard EncryptionSwitch(addresses: dataPaths).hasPublicLink else { return nil }
+        func names(_ ids: [ObjectID]) -> [String] { ids.map { store.name(ofNode: $0) }.sorted(by: Wording.precedes) }
+        let exposed: [String] = names(dataPaths.filter { DataPath.isPublic($0.value) }.map(\.key))
+        let late: [String] = names(
+            store.nodes.sorted.filter { !store.isUp($0.id) || !$0.description.isOfNewestLevel }.map(\.id))
+        var finding = Finding.problem(
+            .routes,
+            "\(Wording.list(exposed)): overlay networks still cross public links in clear text"
+                + (late.isEmpty ? "" : "; down or not upgraded: \(Wording.list(late))"),
+            remedy: DataPath.clearTextRemedy)
+        finding.nodes = exposed
         return finding
     }
-
-    private static func isClear(_ network: Network) -> Bool { network.spec.isOverlay && !network.spec.isEncrypted }
 }

@@ -77,7 +77,7 @@ package struct PathNeeds {
     /// The names of the networks that need this path.
     func networks(needing blocked: BlockedPath) -> [String] {
         uses.filter { use in
-            use.network.spec.isEncrypted == (blocked.tunnel.wireGuardPort != nil)
+            (use.network.spec.isEncrypted || blocked.tunnel.publicPort != nil) == (blocked.tunnel.wireGuardPort != nil)
                 && [blocked.path, blocked.path.reversed].contains {
                     use.hosts.contains($0.source) && use.peers.contains($0.target)
                 }

@@ -37,9 +37,22 @@ package struct ProbeAddresses: Sendable, Equatable, Codable {
         package var bridge: MACAddress
         /// The first of the node's two WireGuard ports, if the network is encrypted.
         package var wireGuardPort: UInt16?
+        /// The same, if only public links are encrypted.
+        package var publicPort: UInt16?
 
         package init(address: IPv4Address, port: UInt16, vni: UInt32, bridge: MACAddress) {
             (self.address, self.port, self.vni, self.bridge) = (address, port, vni, bridge)
+        }
+
+        /// The end as the node with this data-path address must send to it.
+        package func reached(from source: IPv4Address) -> Tunnel {
+            var tunnel: Tunnel = self
+            if publicPort != nil, DataPath.isPublic(between: source, and: address) {
+                (tunnel.port, tunnel.wireGuardPort) = (EncryptedTunnel.port, publicPort)
+            } else {
+                tunnel.publicPort = nil
+            }
+            return tunnel
         }
 
         /// What a firewall has to admit.
@@ -65,6 +78,8 @@ package struct ProbeResult: Sendable, Equatable, Codable {
     package var reachesGossipOverTCP = false
     /// The largest MTU of the node's overlays; nil if it sent no frames.
     package var overlayMTU: Int?
+    /// The node's data-path address.
+    package var source: IPv4Address?
 
     package init() {}
 
@@ -90,7 +105,8 @@ package struct ProbeResult: Sendable, Equatable, Codable {
         if !reachesGossipOverTCP {
             observation.add(blocked("gossip over TCP", target.host, "\(target.gossipPort)/tcp"))
         }
-        guard let mtu = overlayMTU, let tunnel = target.tunnel else { return observation }
+        guard let mtu = overlayMTU, let end = target.tunnel else { return observation }
+        let tunnel: ProbeAddresses.Tunnel = source.map(end.reached) ?? end
         let traffic = tunnel.wireGuardPort == nil ? "VXLAN traffic" : "WireGuard traffic"
         var lost = blocked(traffic, tunnel.address.description, tunnel.ports)
         if let largestFrame {

@@ -1,6 +1,7 @@
 import ClusterSecurity
 import LibCrypto
 import Logging
+import Reports
 import Store
 import SwarmCore
 import SwarmModel
@@ -26,7 +27,9 @@ final class Enrolment {
 
     func roots() throws(SwarmError) -> RootsAnswer {
         guard let session = driver.session else { throw SwarmError(.unavailable, SwarmText.notMember) }
-        return RootsAnswer(roots: String(decoding: session.identity.trust.pem, as: UTF8.self))
+        return RootsAnswer(
+            roots: String(decoding: session.identity.trust.pem, as: UTF8.self),
+            hasPublicAddress: session.record.hasPublicAddress)
     }
 
     func enrol(_ asked: EnrolmentRequest, from address: String) async throws(SwarmError) -> EnrolmentGrant {
@@ -45,6 +48,14 @@ final class Enrolment {
             nodeID: Identifier.random(using: &generator), role: role == .manager ? "manager" : "worker",
             availability: asked.availability.isEmpty ? "active" : asked.availability, description: asked.description,
             address: advertised.isEmpty ? host : advertised)
+        let isPublic: Bool = [join.address, record.dataPathAddress].compactMap { IPv4Address($0) }.contains(
+            where: DataPath.isPublic)
+        guard asked.description.isOfNewestLevel || !isPublic || store.linkEncryption == .offered else {
+            throw SwarmError(
+                .failedPrecondition,
+                "this swarm encrypts its overlays on public links, which this node's release cannot. Upgrade swarmd "
+                    + "there, and join again")
+        }
         guard await queue.waitForPlace(for: join.nodeID) else {
             throw SwarmError(.notLeader, "the manager is busy with other joins; try again")
         }

@@ -55,6 +55,13 @@ final class NetworkUpdater {
 
     /// Removes all but the standalone containers' networks, and returns when that is done.
     func applyLocalNetworks() async {
+        // A change that is under way would bring the swarm's networks back.
+        while isApplying, await context.clock.sleep(for: .milliseconds(20)) {}
+        isApplying = true
+        defer {
+            isApplying = false
+            applyChanges()
+        }
         guard let local = standalone?.machine.networking else { return }
         var (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
         networking.daemonPorts = OwnPorts(context.configuration, nil).all

@@ -83,7 +83,7 @@ final class ClusterLifecycle {
                 plan = try founder.continuing(session, hasStore: self.driver.store.cluster != nil)
             } else {
                 try self.requireNoStoredSwarm()
-                plan = try founder.newSwarm()
+                plan = try await founder.newSwarm()
             }
             nodeID = plan.credentials.record.nodeID
             return plan

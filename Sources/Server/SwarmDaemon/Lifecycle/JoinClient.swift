@@ -1,6 +1,7 @@
 import ClusterSecurity
 import LibCrypto
 import Logging
+import Overlay
 import SwarmCore
 import SwarmModel
 import SwarmNode
@@ -31,14 +32,14 @@ struct JoinClient {
             throw SwarmError(.unknown, error.message)
         }
         try await checkAddresses()
-        let grant = try await askManagers(token, isCancelled)
+        let (grant, dataPath) = try await askManagers(token, isCancelled)
         if isCancelled() { throw Self.cancellation }
         let identity = try NodeIdentity(
             key: key, chain: CertificateText.parse(grant.chain),
             trust: TrustBundle(pem: Array(grant.roots.utf8), clusterID: grant.clusterID), storageKeys: [.generate()])
         var record = NodeRecord(nodeID: grant.nodeID, dataPathPort: grant.dataPathPort, isFounder: false)
         let seenAddress = context.ports.peers.addresses().avoidingFloating(grant.seenAddress)
-        try setAddresses(of: &record, defaultAddress: seenAddress)
+        try setAddresses(of: &record, defaultAddress: seenAddress, dataPath: dataPath)
         (record.epoch, record.rootEpoch, record.peers) = (grant.epoch, grant.rootEpoch, grant.peers)
         record.incarnation = UInt64(max(0, context.clock.timestamp().seconds))
         record.sealedGossipKeys = GossipKeys.sealed(grant.gossipKeys, with: identity.storageRing(.secret))
@@ -47,11 +48,13 @@ struct JoinClient {
             joinsAsManager: grant.isManager)
     }
 
-    private func setAddresses(of record: inout NodeRecord, defaultAddress: String) throws(SwarmError) {
+    private func setAddresses(
+        of record: inout NodeRecord, defaultAddress: String, dataPath: IPv4Address? = nil
+    ) throws(SwarmError) {
         try record.take(
             listen: request.listenAddress,
             advertise: request.advertiseAddress.isEmpty ? defaultAddress : request.advertiseAddress,
-            dataPath: request.dataPathAddress, on: context.ports.peers.addresses())
+            dataPath: dataPath?.description ?? request.dataPathAddress, on: context.ports.peers.addresses())
     }
 
     /// Runs before a manager admits the node. A node that fails afterwards stays in the swarm's list and never reports.
@@ -65,7 +68,7 @@ struct JoinClient {
 
     /// Tries each address in turn, and again while a manager is busy or has no leader. Throws the last failure.
     private func askManagers(_ token: JoinToken, _ isCancelled: @NodeLoop () -> Bool) async throws(SwarmError)
-        -> EnrolmentGrant
+        -> (EnrolmentGrant, dataPath: IPv4Address?)
     {
         var failure = SwarmError(.invalidArgument, "at least 1 RemoteAddr is required to join")
         var backoff: Backoff = Backoff(initial: .milliseconds(500), maximum: .seconds(5))
@@ -93,7 +96,9 @@ struct JoinClient {
         }
     }
 
-    private func ask(_ address: String, _ token: JoinToken) async throws(SwarmError) -> EnrolmentGrant {
+    private func ask(
+        _ address: String, _ token: JoinToken
+    ) async throws(SwarmError) -> (EnrolmentGrant, dataPath: IPv4Address?) {
         let (peers, clock, seen) = (context.ports.peers, context.clock, SeenChain())
         let offered = try await ClusterCall.roots.send((), to: address, over: peers, timeout: SwarmSession.callTimeout)
         {
@@ -106,9 +111,36 @@ struct JoinClient {
             token: request.joinToken, request: Base64.string(try X509Request.forNode(key: key).der),
             availability: request.availability, description: context.facts.description(TLSInfo()),
             address: host?.description ?? "")
-        return try await ClusterCall.enrol.send(
+        let dataPath: IPv4Address? = try await checkPath(offered) { probe throws(SwarmError) in
+            try await JoinPathServer.call.send(
+                JoinPathServer.Request(token: request.joinToken, probe: probe), to: address, over: peers,
+                timeout: ClusterLifecycle.joinTimeout, trust: trust.managerCheck(clock))
+        }
+        let grant: EnrolmentGrant = try await ClusterCall.enrol.send(
             enrolment, to: address, over: peers, timeout: ClusterLifecycle.joinTimeout, trust: trust.managerCheck(clock)
         )
+        return (grant, dataPath)
+    }
+
+    /// Returns a private data-path address that is better than the default. Throws if overlays would not work.
+    private func checkPath(_ offered: RootsAnswer, _ ask: JoinPath.Ask) async throws(SwarmError) -> IPv4Address? {
+        guard context.ports.encryptor != nil, let isPublic = offered.hasPublicAddress else { return nil }
+        let machine: MachineAddresses = context.ports.peers.addresses()
+        func record(seenAt address: String, dataPath: IPv4Address? = nil) throws(SwarmError) -> NodeRecord {
+            var record = NodeRecord(nodeID: "", dataPathPort: 0, isFounder: false)
+            try setAddresses(of: &record, defaultAddress: machine.avoidingFloating(address), dataPath: dataPath)
+            return record
+        }
+        guard try record(seenAt: machine.preferred).hasPublicAddress || isPublic else { return nil }
+        let (path, manager): (JoinPath, JoinPathServer.Answer) = (JoinPath(context), try await ask(nil))
+        var chosen: IPv4Address?
+        if request.advertiseAddress.isEmpty, request.dataPathAddress.isEmpty {
+            chosen = try await path.privateAddress(insteadOf: manager.seenAddress, to: manager, ask)
+        }
+        if let own = try record(seenAt: manager.seenAddress, dataPath: chosen).tunnelEnds {
+            try await path.test(from: own, to: manager, ask)
+        }
+        return chosen
     }
 
     /// What Docker's clients look for when nothing listens at a manager's address.

@@ -13,7 +13,14 @@ struct SwarmFounder {
 
     init(_ context: NodeContext, _ request: SwarmInitialization) { (self.context, self.request) = (context, request) }
 
-    func newSwarm() throws(SwarmError) -> ClusterLifecycle.Plan {
+    func newSwarm() async throws(SwarmError) -> ClusterLifecycle.Plan {
+        let advertise: String =
+            request.advertiseAddress.isEmpty ? context.facts.defaultAddress : request.advertiseAddress
+        var dataPath: String = request.dataPathAddress
+        // Nodes that cannot reach the private link use the advertised address, through WireGuard.
+        if request.advertiseAddress.isEmpty, dataPath.isEmpty {
+            dataPath = await JoinPath(context).privateAddresses(insteadOf: advertise).first?.description ?? ""
+        }
         var generator = SecureRandom()
         let (nodeID, clusterID) = (Identifier.random(using: &generator), Identifier.random(using: &generator))
         let time = context.clock.timestamp()
@@ -24,7 +31,9 @@ struct SwarmFounder {
             manager: nodeID, of: clusterID, issuedBy: authority, validity: request.spec.certificateValidity, at: time)
         let port = request.dataPathPort == 0 ? 4789 : UInt16(clamping: request.dataPathPort)
         var record = NodeRecord(nodeID: nodeID, dataPathPort: port, isFounder: true)
-        try setAddresses(of: &record)
+        try record.take(
+            listen: request.listenAddress, advertise: advertise, dataPath: dataPath, on: context.ports.peers.addresses()
+        )
         record.sealedGossipKeys = GossipKeys.sealed([GossipKeys.text(gossipKey)], with: identity.storageRing(.secret))
         record.incarnation = UInt64(max(0, time.seconds))
         let objects = try ClusterObjects.first(
@@ -46,15 +55,11 @@ struct SwarmFounder {
                 "This node is a worker and holds no swarm state: run --force-new-cluster on a surviving manager")
         }
         var credentials = session.credentials
-        try setAddresses(of: &credentials.record)
+        try credentials.record.take(
+            listen: request.listenAddress, advertise: request.advertiseAddress, dataPath: request.dataPathAddress,
+            on: context.ports.peers.addresses())
         credentials.record.epoch += 1
         credentials.record.raiseIncarnation(at: context.clock.timestamp())
         return ClusterLifecycle.Plan(credentials: credentials, opening: .rewritten)
-    }
-
-    private func setAddresses(of record: inout NodeRecord) throws(SwarmError) {
-        try record.take(
-            listen: request.listenAddress, advertise: request.advertiseAddress, dataPath: request.dataPathAddress,
-            on: context.ports.peers.addresses())
     }
 }

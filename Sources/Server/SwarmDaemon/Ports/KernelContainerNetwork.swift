@@ -29,6 +29,7 @@ struct KernelContainerNetwork: ContainerNetwork {
         if !isServed { await resolvers.withdraw(allBut: names) }
         let encryptionFailure = await encryptor.prepare(for: networking)
         var report = await kernel.apply(networking, onNamespace: onNamespace)
+        encryptor.didApply(networking, failed: report.networks.keys)
         if let encryptionFailure {
             for network in networking.networks.values where network.isEncrypted {
                 report.networks[network.id] = "cannot encrypt network \(network.name): \(encryptionFailure)"

@@ -19,6 +19,8 @@ uint32_t clinux_source_towards(uint32_t destination);
 void clinux_ask_neighbour(uint32_t address);
 /// A non-blocking socket for whole IPv4 or IPv6 packets, closed on exec; -1 with errno.
 int clinux_open_raw(int is_ipv6);
+/// A non-blocking raw UDP socket, closed on exec, that gets the IPv4 packets whose data begins with `magic`; -1 with errno.
+int clinux_open_raw_udp(uint32_t magic);
 /// Sends an empty TCP segment through such a socket. Addresses have `length` bytes, 4 or 16. Returns -1 with errno.
 int clinux_send_ack(int descriptor, int length, const uint8_t *source, uint16_t source_port, const uint8_t *target,
                     uint16_t target_port);

@@ -31,7 +31,7 @@ import Testing
         }
     }
 
-    @Test func `a node whose daemon is down keeps its traffic for one rotation and blocks none`() throws {
+    @Test func `a node whose daemon is down keeps its traffic until a rotation is forced`() throws {
         var swarm = try SimulatedSwarm(names)
         swarm.down = ["d"]
         swarm.rotate()
@@ -39,6 +39,8 @@ import Testing
         #expect(swarm.brokenPaths == [] && swarm.unfinished == [])
         // The old device serves only that node.
         #expect(swarm.nodes["a"]?.devices[0]?.peers.count == 1)
+        #expect(swarm.directory.absentNodes(isUp: { $0 != "d" }, isMember: { _ in true }) == ["d"])
+        #expect(swarm.directory.absentNodes(isUp: { $0 != "d" }, isMember: { $0 != "d" }) == [])
         swarm.rotate()
         try swarm.settle()
         #expect(swarm.brokenPaths == ["a>d", "b>d", "c>d", "d>a", "d>b", "d>c"])

@@ -73,14 +73,11 @@ struct PathNeedsTests {
         #expect(probes.mapValues(\.count) == ["ingress": 2 * PathNeeds.maximumPairs])
     }
 
-    @Test mutating func `public nodes are noted until every overlay is encrypted`() throws {
-        let addresses: [ObjectID: IPv4Address] = ["n1": SampleSwarm.dataPath(1), "n2": SampleSwarm.app(2)]
-        #expect(OverlayExposure.finding(in: swarm.store, dataPaths: addresses)?.nodes == ["node1"])
-        try encrypt("ingress")
-        #expect(OverlayExposure.overlays(in: swarm.store) == .clearBetweenNodes)
-        for id in ["t2", "t3"] { swarm.changeTask(id) { $0.nodeID = "n1" } }
-        #expect(OverlayExposure.overlays(in: swarm.store) == .clearWithinNode)
-        try encrypt("app")
-        #expect(OverlayExposure.overlays(in: swarm.store) == .allEncrypted)
+    @Test func `public links in clear text are a problem that names the public nodes`() {
+        var addresses: [ObjectID: IPv4Address] = ["n1": SampleSwarm.dataPath(1), "n2": SampleSwarm.app(2)]
+        let finding = OverlayExposure.finding(in: swarm.store, dataPaths: addresses)
+        #expect(finding?.nodes == ["node1"] && finding?.status == .problem)
+        addresses["n1"] = SampleSwarm.app(1)
+        #expect(OverlayExposure.finding(in: swarm.store, dataPaths: addresses) == nil)
     }
 }

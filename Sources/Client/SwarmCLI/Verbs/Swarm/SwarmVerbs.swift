@@ -89,7 +89,6 @@ enum SwarmVerbs {
             "To add a manager to this swarm, run 'swarmctl swarm join-token manager' and follow the instructions."
         )
         if flags.isOn("autolock") { printUnlockHint(try await invocation.client.unlockKey(), invocation) }
-        await AddressQuestion.warn(about: invocation.client, invocation.console)
         do throws(SwarmError) { try await VolumeDataVerbs.applyLossFlag(invocation) } catch {
             throw CommandFailure("the swarm runs, but set --volume-on-loss again with `swarm update`: \(error)")
         }
@@ -126,7 +125,6 @@ enum SwarmVerbs {
         try await invocation.client.post("/swarm/join", body: body)
         let isManager = try await invocation.client.info().swarm?.controlAvailable ?? false
         invocation.console.print("This node joined a swarm as a \(isManager ? "manager" : "worker").")
-        await AddressQuestion.warn(about: invocation.client, invocation.console)
     }
 
     static let joinToken = Command(

@@ -62,8 +62,10 @@ final class ClusterDoctor: Sendable {
         var report = try await ClusterReport(api.snapshot(), nodes: nodes, paths: paths)
             .report(hostname: api.facts.hostname)
         let (_, dataPaths) = await addresses(in: store)
-        if node == nil, let note = OverlayExposure.finding(in: store, dataPaths: dataPaths) {
-            report.findings.append(note)
+        if node == nil, store.linkEncryption == .offered,
+            let problem = OverlayExposure.finding(in: store, dataPaths: dataPaths)
+        {
+            report.findings.append(problem)
         }
         return report
     }
@@ -136,15 +138,6 @@ final class ClusterDoctor: Sendable {
 
     /// This node's identifier, and the address at which each node receives VXLAN.
     @NodeLoop private func addresses(in store: ObjectStore) -> (ObjectID, [ObjectID: IPv4Address]) {
-        guard let machine = api.node.driver.machine, let record = api.node.driver.session?.record else {
-            return ("", [:])
-        }
-        var dataPaths: [ObjectID: IPv4Address] = [:]
-        for node in store.nodes.sorted {
-            let gossiped = machine.gossip?.member(node.id)?.contact.metadata.dataPathAddress
-            let candidates = [node.id == record.nodeID ? record.dataPathAddress : gossiped, node.status.addr]
-            dataPaths[node.id] = candidates.lazy.compactMap { $0.flatMap(IPv4Address.init) }.first
-        }
-        return (record.nodeID, dataPaths)
+        (api.node.driver.nodeID ?? "", api.node.driver.dataPaths(in: store))
     }
 }

@@ -109,7 +109,11 @@ final class PathProber {
             (try reader.bridge().mac, try reader.frameReceiver(etherType: ProbeFrame.etherType))
         }
         var tunnel = ProbeAddresses.Tunnel(address: address, port: record.dataPathPort, vni: vni, bridge: bridge)
-        if network.spec.isEncrypted { (tunnel.port, tunnel.wireGuardPort) = (EncryptedTunnel.port, wireGuardPort) }
+        if network.spec.isEncrypted {
+            (tunnel.port, tunnel.wireGuardPort) = (EncryptedTunnel.port, wireGuardPort)
+        } else if network.linkEncryption ?? .offered != .offered {
+            tunnel.publicPort = wireGuardPort
+        }
         if receivers.count >= Self.maximumReceivers { discard(receivers[0].token) }
         receivers.append((token, receiver))
         _ = clock.schedule(after: Self.receiverLifetime) { self.discard(token) }
@@ -161,34 +165,38 @@ final class PathProber {
             ProbeFrame(token: request.token, sender: request.sender, size: $0)
         }
         let targets: [ProbeAddresses.Tunnel] = request.targets.compactMap(\.tunnel)
-        return try await transmit(frames, to: targets, isEncrypted: isEncrypted) ? mtu : nil
+        return try await transmit(frames, to: targets) ? mtu : nil
     }
 
     private func sendSmall(_ request: Frames) async throws(SwarmError) -> Bool {
         guard request.targets.count <= PathNeeds.maximumPairs else {
             throw SwarmError(.invalidArgument, "a node probes at most \(PathNeeds.maximumPairs) others at a time")
         }
-        guard let network = overlays.first(where: { $0.id == request.round.network }) else { return false }
+        guard overlays.contains(where: { $0.id == request.round.network }) else { return false }
         let frames = Self.smallFrameSizes.map {
             ProbeFrame(token: request.round.token, sender: request.sender, size: $0)
         }
-        return try await transmit(frames, to: request.targets, isEncrypted: network.spec.isEncrypted)
+        return try await transmit(frames, to: request.targets)
     }
 
     /// Returns false if this node has no data path.
-    private func transmit(
-        _ frames: [ProbeFrame], to targets: [ProbeAddresses.Tunnel], isEncrypted: Bool
-    ) async throws(SwarmError) -> Bool {
-        guard let own = driver.session.flatMap({ IPv4Address($0.record.dataPathAddress) }) else { return false }
-        let underlay = isEncrypted ? EncryptedUnderlay.path(in: kernel.configuration.runDirectory) : nil
+    private func transmit(_ frames: [ProbeFrame], to targets: [ProbeAddresses.Tunnel]) async throws(SwarmError) -> Bool
+    {
+        guard let own = dataPath else { return false }
+        let encrypted: String = EncryptedUnderlay.path(in: kernel.configuration.runDirectory)
+        let ends = Dictionary(grouping: targets.map { $0.reached(from: own) }) { $0.wireGuardPort != nil }
         return try await Self.offLoop {
-            let sender = try TunnelSender(from: own, namespace: underlay)
-            for frame in frames {
-                for tunnel in targets { sender.send(frame.datagram(to: tunnel), to: tunnel.address, port: tunnel.port) }
+            for (isEncrypted, tunnels) in ends {
+                let sender = try TunnelSender(from: own, namespace: isEncrypted ? encrypted : nil)
+                for frame in frames {
+                    for end in tunnels { sender.send(frame.datagram(to: end), to: end.address, port: end.port) }
+                }
             }
             return true
         }
     }
+
+    private var dataPath: IPv4Address? { driver.session.flatMap { IPv4Address($0.record.dataPathAddress) } }
 
     private func probePorts(of target: ProbeAddresses, _ mtu: Int?) async -> ProbeResult {
         let gossip = PeerAddress(host: target.host, port: target.gossipPort)
@@ -199,7 +207,7 @@ final class PathProber {
         (result.reachesControlPort, result.reachesGossipOverUDP, result.reachesGossipOverTCP) = await (
             control, udp, tcp
         )
-        result.overlayMTU = mtu
+        (result.overlayMTU, result.source) = (mtu, dataPath)
         return result
     }
 

@@ -71,9 +71,10 @@ final class TunnelCheck: Sendable {
         }
         return paths.compactMap { path -> BlockedPath? in
             guard sent[path.source] == true, let sender = requests[path.source]?.sender,
-                let tunnel = tunnels[path.target], let frames = arrived[path.target], frames[sender] == nil
+                let source = tunnels[path.source], let tunnel = tunnels[path.target],
+                let frames = arrived[path.target], frames[sender] == nil
             else { return nil }
-            return BlockedPath(path, to: tunnel)
+            return BlockedPath(path, to: tunnel.reached(from: source.address))
         }
     }
 

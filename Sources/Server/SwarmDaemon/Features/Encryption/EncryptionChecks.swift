@@ -1,6 +1,5 @@
 import LinuxNetwork
 import Membership
-import NIOPosix
 import Overlay
 import Reports
 import Store
@@ -31,19 +30,18 @@ struct EncryptionChecks: Sendable {
         var checks = EncryptionChecks(ports: configuration.ports, isNeeded: encryptor.mesh != nil)
         checks.isUsed = checks.isNeeded || node.driver.store.networks.sorted.contains(where: \.spec.isEncrypted)
         (checks.report, checks.rejection) = (encryptor.snapshot?.report, encryptor.client?.rejection)
-        let hasIngress = encryptor.networks.contains(where: \.isIngress)
-        let addresses = Set(encryptor.networks.flatMap(\.remotes.nodesByAddress.values))
+        let encrypted: [DesiredNetwork] = encryptor.networks.filter(\.isEncrypted)
+        let hasIngress = encrypted.contains(where: \.isIngress)
+        let addresses = Set(encrypted.flatMap(\.remotes.nodesByAddress.values))
+        let own: IPv4Address = checks.report?.node.address ?? IPv4Address(0)
         checks.failedSessions = (encryptor.snapshot?.sessions ?? []).filter { session in
             session.hasFailed(at: clock.now(), time: clock.timestamp())
-                && (hasIngress || addresses.contains(session.address))
+                && (hasIngress || addresses.contains(session.address)
+                    || DataPath.isPublic(between: own, and: session.address))
                 && node.driver.machine?.gossip?.member(session.node)?.isPresent == true
         }
-        let isWorking = encryptor.snapshot?.isWorking == true
         checks.takenPorts = await encryptor.mesh?.takenPorts() ?? []
-        guard !isWorking else { return checks }
-        checks.missingImplementation = try? await NIOThreadPool.singleton.runIfActive {
-            WireGuardMesh.missingImplementation(configuration)
-        }
+        checks.missingImplementation = await encryptor.missingImplementation()
         return checks
     }
 
@@ -53,7 +51,7 @@ struct EncryptionChecks: Sendable {
     var findings: [Finding] {
         let portList = ports.map { "\($0)/udp" }.joined(separator: " and ")
         if let missingImplementation {
-            let message = "this node cannot run tasks on encrypted networks, because it has no WireGuard"
+            let message = "this node cannot encrypt overlay networks, because it has no WireGuard"
             let remedy = "\(missingImplementation), and allow \(portList) between the nodes"
             return [isNeeded ? .problem(.modules, message, remedy: remedy) : .note(.modules, message, remedy: remedy)]
         }

@@ -5,7 +5,8 @@ import Overlay
 import SwarmCore
 import SwarmNode
 
-/// Runs WireGuard while this node has encrypted networks: it repairs the devices, and exchanges keys with the leader.
+/// Runs WireGuard while this node has encrypted networks or public links: it repairs the devices, and exchanges keys
+/// with the leader.
 ///
 /// On other nodes it has no task, thread or timer.
 @NodeLoop
@@ -25,12 +26,16 @@ final class OverlayEncryptor {
     private(set) var mesh: WireGuardMesh?
     private(set) var snapshot: WireGuardMesh.Snapshot?
     private(set) var client: OverlayKeyClient?
-    /// This node's encrypted networks.
+    /// This node's networks that use WireGuard.
     private(set) var networks: [DesiredNetwork] = []
+    /// The step that the kernel has reached on this node's public links; nil if it has none.
+    private(set) var publicLinks: LinkEncryption?
     private let clock: any NodeClock
     private let logger: Logger
     private weak var driver: NodeDriver?
     private var address: IPv4Address?
+    /// What was last given to the session of this generation.
+    private var stored: (session: Int, state: [UInt8])?
     private var stopAt: Instant?
     private var busyUntil = Instant.zero
     private var wakeUps: AsyncStream<Void>.Continuation?
@@ -47,7 +52,7 @@ final class OverlayEncryptor {
 
     /// Call before the networks are applied. Returns why encrypted networks cannot work on this node.
     func prepare(for networking: DesiredNetworking) async -> String? {
-        networks = networking.networks.values.filter { $0.isEncrypted && $0.vni != nil }
+        networks = networking.networks.values.filter(\.usesWireGuard)
         guard let tunnel = networking.tunnel else {
             // The node has left its swarm.
             guard mesh != nil else { return nil }
@@ -69,6 +74,16 @@ final class OverlayEncryptor {
             if isNew, snapshot?.isWorking == true { await wait(upTo: Self.connectTimeout) { isConnected } }
         }
         return snapshot?.isWorking == true ? nil : snapshot?.report.error ?? "WireGuard did not start in time"
+    }
+
+    /// Call after the networks are applied. A peer may switch to WireGuard as soon as the leader hears of a step.
+    func didApply(_ networking: DesiredNetworking, failed: some Collection<String>) {
+        let step: LinkEncryption? = networking.publicLinks
+        guard step != publicLinks, !failed.contains(where: { networking.networks[$0]?.publicLinks != nil }) else {
+            return
+        }
+        publicLinks = step
+        wakeUps?.yield()
     }
 
     private var isConnected: Bool {
@@ -99,9 +114,10 @@ final class OverlayEncryptor {
             cancelTimer?()
             if let stopAt, clock.now() >= stopAt {
                 if let address = snapshot?.report.node.address { client?.withdraw(address: address) }
-                (self.stopAt, address, snapshot) = (nil, nil, nil)
+                (self.stopAt, address, snapshot, stored) = (nil, nil, nil, nil)
+                driver?.session?.storedMesh = nil
                 await mesh.remove()
-                logger.info("WireGuard stopped: this node has no encrypted network")
+                logger.info("WireGuard stopped: this node has nothing to encrypt")
                 // A network may have come meanwhile.
                 if address == nil { break }
             }
@@ -117,13 +133,36 @@ final class OverlayEncryptor {
     private func reconcile(_ mesh: WireGuardMesh) async {
         let (admitted, removed) = (driver?.machine?.session.admitted, driver?.machine?.session.removed ?? [])
         let (former, update) = (snapshot?.report, client?.takeUpdate())
+        if snapshot == nil, let state = driver?.session?.storedMesh { await mesh.restore(state) }
+        var own: NodeKeys? = address.map { NodeKeys(address: $0) }
+        own?.publicAddress = driver?.session?.record.tunnelEnds?.publicAddress
         snapshot = await mesh.reconcile(
-            address: address, update: update,
+            own: own, update: update,
             isMember: { !removed.contains($0) && admitted?.contains($0) != false }, now: { [clock] in clock.now() })
         guard let snapshot else { return }
         // The key of a node that has just joined may come before the news of its admission.
         if !removed.isSuperset(of: snapshot.droppedPeers) { client?.restart() }
         if snapshot.report != former || update?.isEmpty == false { busyUntil = clock.now() + Self.busyTime }
-        client?.send(snapshot.report) { [weak self] in self?.wakeUps?.yield() }
+        if let state = snapshot.state { store(state) }
+        client?.send(report(of: snapshot)) { [weak self] in self?.wakeUps?.yield() }
+    }
+
+    private func store(_ state: [UInt8]) {
+        guard let driver, let session = driver.session, address != nil,
+            stored?.session != driver.generation || stored?.state != state
+        else { return }
+        stored = (driver.generation, state)
+        session.storedMesh = state
+    }
+
+    /// Every change of a report wakes all nodes, so handshakes are in it only while the leader waits for them.
+    private func report(of snapshot: WireGuardMesh.Snapshot) -> KeyReport {
+        var report: KeyReport = snapshot.report
+        // Until the networks are applied, the node is not ready for any step.
+        report.publicLinks = publicLinks ?? (networks.contains { $0.publicLinks != nil } ? .offered : nil)
+        guard publicLinks == .offered else { return report }
+        let time: Timestamp = clock.timestamp()
+        report.connectedPeers = Set(snapshot.sessions.filter { $0.isAlive(at: time) }.map(\.node))
+        return report
     }
 }

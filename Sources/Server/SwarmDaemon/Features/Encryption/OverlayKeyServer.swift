@@ -88,6 +88,12 @@ final class OverlayKeyServer {
         return machine.store
     }
 
+    /// What the nodes that are up have reported in this leadership.
+    var currentReports: [String: KeyReport] {
+        guard let store = try? leaderStore() else { return [:] }
+        return directory.reports.filter { store.isNodeUp($0.key) }
+    }
+
     // MARK: Rotation
 
     private func checkPeriodically(_ store: ObjectStore) {
@@ -105,6 +111,14 @@ final class OverlayKeyServer {
 
     private func rotate(_ store: ObjectStore, force: Bool) throws(SwarmError) {
         let unfinished = directory.unfinishedNodes(isUp: store.isNodeUp)
+        let absent: [String] = directory.absentNodes(isUp: store.isNodeUp, isMember: store.nodes.contains)
+        guard force || absent.isEmpty else {
+            throw SwarmError(
+                .conflict,
+                "cannot rotate the WireGuard keys: the previous rotation has not finished on "
+                    + "\(absent.prefix(5).map(store.hostname).joined(separator: ", ")), whose daemon is down, and "
+                    + "another one would cut off the tasks there. Start or remove the node, or rotate with --force")
+        }
         guard force || unfinished.isEmpty else {
             let names = unfinished.prefix(5).map(store.hostname).joined(separator: ", ")
             throw SwarmError(
@@ -121,13 +135,17 @@ final class OverlayKeyServer {
 
     /// With `rotation`, first starts the generation after the given one, unless that has happened already.
     func status(after rotation: (generation: UInt64, force: Bool)?) async throws(SwarmError) -> EncryptionStatus {
-        let isUsed = try leaderStore().networks.sorted.contains(where: \.spec.isEncrypted)
+        let isUsed =
+            try leaderStore().networks.sorted.contains(where: \.spec.isEncrypted)
+            || EncryptionSwitch(addresses: driver.dataPaths(in: driver.store)).hasPublicLink
         if isUsed, settledAt > context.clock.now() { await context.clock.sleep(for: settledAt - context.clock.now()) }
         let store = try leaderStore()
         directory.keepOnly(where: store.nodes.contains)
         if let rotation, rotation.generation == directory.generation.number {
             guard isUsed else {
-                throw SwarmError(.conflict, "cannot rotate the WireGuard keys: the swarm has no encrypted network")
+                throw SwarmError(
+                    .conflict, "cannot rotate the WireGuard keys: the swarm has no encrypted network and no public link"
+                )
             }
             try rotate(store, force: rotation.force)
         }
