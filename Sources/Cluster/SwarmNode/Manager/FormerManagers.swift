@@ -1,6 +1,6 @@
 package import Store
 package import SwarmCore
-package import SwarmModel
+import SwarmModel
 
 /// Finds the demoted nodes that have become ordinary workers, whose removal replaces no key.
 package struct FormerManagers: Sendable {
