@@ -1,7 +1,7 @@
 /// Follows all clients of one port through a base chain at once, and finds those that it refuses.
 ///
-/// A condition that cannot be evaluated counts in the client's favour, with one exception. A rule that accepts on such
-/// a condition and names no port, as one for a packet mark does, would open every port. It is skipped.
+/// A condition that cannot be evaluated counts in the client's favour, except in a rule that accepts. Such a rule, as
+/// one for port knocking, would admit everybody. It counts only for trusted clients, and only if it names the port.
 struct ChainWalk {
     private struct Step {
         var box = ClientRegion.Box()
@@ -21,6 +21,7 @@ struct ChainWalk {
     private let packet: Packet
     /// Whether only the drops count that name the port, or follow a jump that does.
     private let isLenient: Bool
+    private let isTrusted: Bool
     private var accepted = ClientRegion()
     private var stepCount = 0
     private var hasGivenUp = false
@@ -28,8 +29,11 @@ struct ChainWalk {
     /// Whether clients met a rule that cannot be evaluated.
     private(set) var isUnsure = false
 
-    init(_ clients: ClientRegion.Box, _ packet: Packet, through chain: String, of firewall: Firewall, isLenient: Bool) {
-        (self.firewall, self.packet, self.isLenient) = (firewall, packet, isLenient)
+    init(
+        _ clients: ClientRegion.Box, _ packet: Packet, through chain: String, of firewall: Firewall, isLenient: Bool,
+        isTrusted: Bool = true
+    ) {
+        (self.firewall, self.packet, self.isLenient, self.isTrusted) = (firewall, packet, isLenient, isTrusted)
         let rest = walk(chain, ClientRegion(clients), isNamed: false, depth: 0)
         // swarmd accepts its links in every forward chain that drops by default.
         let base = firewall.chains[chain]
@@ -55,7 +59,7 @@ struct ChainWalk {
             if step.hasUnknown { isUnsure = true }
             if !step.hasUnknown, !step.hasRate { rest = rest.subtracting(step.box) }
             switch step.verdict {
-            case .accept: if isNamed || !step.hasUnknown { accepted.formUnion(matched) }
+            case .accept: if isNamed && isTrusted || !step.hasUnknown { accepted.formUnion(matched) }
             case .drop: break
             case .return: returned.formUnion(matched)
             case .jump(let target): rest.formUnion(walk(target, matched, isNamed: isNamed, depth: depth + 1))

@@ -59,10 +59,10 @@ struct PortJudgement {
         let (chain, isIPv6) = (results[index].chain, results[index].isIPv6)
         let space = ClientSpace(isIPv6: isIPv6)
         for link in links {
-            func refused(isLenient: Bool) -> ClientRegion {
+            func refused(isLenient: Bool, isTrusted: Bool) -> ClientRegion {
                 let walk = ChainWalk(
                     ClientRegion.Box(), chain.packet(to: port, isIPv6: isIPv6, on: link), through: chain.name,
-                    of: chain.firewall, isLenient: isLenient)
+                    of: chain.firewall, isLenient: isLenient, isTrusted: isTrusted)
                 if walk.isUnsure { results[index].isUnsure = true }
                 return walk.refused
             }
@@ -70,8 +70,8 @@ struct PortJudgement {
             func relevant(_ region: ClientRegion, to clients: NumberSet) -> ClientRegion {
                 region.filter { !$0.source.isDisjoint(clients) && !$0.destination.isDisjoint(space.unicast) }
             }
-            let exempt = refused(isLenient: !isNamed)
-            let other = isNamed || Self.webPorts.contains(port.number) ? exempt : refused(isLenient: false)
+            let exempt = refused(isLenient: !isNamed, isTrusted: true)
+            let other = Self.webPorts.contains(port.number) ? exempt : refused(isLenient: false, isTrusted: false)
             results[index].refusal.regions[.private, default: []].append(relevant(exempt, to: space.unicast))
             results[index].refusal.regions[.public, default: []].append(relevant(other, to: space.clients(.public)))
         }

@@ -81,7 +81,7 @@ struct FirewallMirrorTests {
         ("-m addrtype --dst-type LOCAL", true),
         ("-m iprange --src-range 198.51.100.1-198.51.100.9", true), ("-m conntrack --ctstate DNAT", false),
         ("-m limit --limit 5/sec", true), ("-m mark --mark 0x1", false),
-        ("-p tcp --dport 5432 -m geoip --src-cc DE", true),
+        ("-p tcp --dport 5432 -m geoip --src-cc DE", false),
         ("-m set --match-set friends src", true), ("-m set ! --match-set friends src", false), ("-p udp", false),
     ])
     func `an accept rule admits the clients that it matches`(match: String, isOpen: Bool) throws {
@@ -96,6 +96,12 @@ struct FirewallMirrorTests {
         #expect(
             findings.count == 1 && findings[0].message.hasSuffix("cannot evaluate, and that may apply to port 5432/tcp")
         )
+    }
+
+    @Test func `an accept that cannot be evaluated admits no stranger, except to the web`() throws {
+        let knock = try mirror("INPUT -p tcp -m multiport --dports 443,5432 -m recent --rcheck --name KNOCK -j ACCEPT")
+        #expect(try !admits(knock, Self.stranger, 5432) && admits(knock, Self.stranger, 443))
+        #expect(try admits(knock, "10.0.0.7", 5432))
     }
 
     @Test func `rules apply in order, through jumps and returns`() throws {
