@@ -117,6 +117,7 @@ enum SwarmBackup {
             (\(report["NodeID"]?.text ?? "")) is now its only manager.
 
             Surviving nodes reattach by themselves; 'swarmctl node ls' shows them.
+            If the root CA was replaced after the backup, as for a lost manager, they must leave and join again.
             The former managers are now workers: \(texts("FormerManagers").joined(separator: ", ")).
             Promote those that return, and remove the others with 'swarmctl node rm'.
             Join tokens that were rotated after the backup are valid again.
