@@ -72,12 +72,14 @@ package enum NetworkPlanner {
         let underlay = desired.tunnel.flatMap { observed.linkMTUs[$0.address] }
         // The loopback link takes more than any packet holds, which says nothing of the way to other nodes.
         // Behind NAT the packets leave by the default route, usually into the internet.
-        let carried =
-            underlay.map { $0 > 65_535 ? defaultMTU : $0 } ?? min(observed.host.defaultMTU ?? defaultMTU, defaultMTU)
+        let routed = min(observed.host.defaultMTU ?? defaultMTU, defaultMTU)
+        let carried = underlay.map { $0 > 65_535 ? defaultMTU : $0 } ?? routed
+        // A private node reaches public ones by its default route, and must agree with their MTU.
+        let publiclyCarried = desired.tunnel?.hasPublicAddress == true ? min(carried, defaultMTU) : routed
         for id in desired.networks.keys.sorted() {
             guard var network = desired.networks[id] else { continue }
             if network.vni != nil, desired.tunnel != nil {
-                network.mtu = network.mtu(over: carried)
+                network.mtu = network.mtu(over: carried, publiclyCarried: publiclyCarried)
             } else if network.parent == nil, !network.isInternal, !network.hasFixedMTU,
                 let egress = observed.host.defaultMTU ?? underlay
             {

@@ -5,6 +5,8 @@ package import SwarmCore
 extension DesiredTunnel {
     package var hasPublicLink: Bool { peers.contains(where: isPublic) }
 
+    var hasPublicAddress: Bool { DataPath.isPublic(address) }
+
     package func isPublic(_ peer: IPv4Address) -> Bool { DataPath.isPublic(between: address, and: peer) }
 }
 
@@ -13,14 +15,16 @@ extension DesiredNetwork {
     /// Whether packets to the peers beyond public links leave by the second device.
     package var encryptsPublicLinks: Bool { publicLinks ?? .offered >= .preferred }
 
-    /// The largest packet of a task that fits into a packet of `carried` bytes between nodes.
-    func mtu(over carried: Int) -> Int {
+    /// The largest packet of a task that fits into a packet of `carried` bytes between nodes, and into
+    /// one of `publiclyCarried` bytes on a public link.
+    func mtu(over carried: Int, publiclyCarried: Int) -> Int {
         let overhead: Int = isEncrypted ? EncryptedTunnel.overhead : DesiredTunnel.overhead
         let own: Int = min(mtu, max(carried - overhead, NetworkPlanner.smallestMTU))
         guard encryptsPublicLinks else { return own }
         // A network keeps its IPv6, even if its largest packets then travel in fragments.
         let smallest: Int = ipv6 == nil ? NetworkPlanner.smallestMTU : IPv6LinkPlanner.smallestMTU
-        return max(own - (EncryptedTunnel.overhead - DesiredTunnel.overhead), min(own, smallest))
+        let encrypted: Int = min(mtu + DesiredTunnel.overhead, publiclyCarried) - EncryptedTunnel.overhead
+        return min(own, max(encrypted, smallest))
     }
 }
 

@@ -76,6 +76,10 @@ cluster client ip address add 203.0.113.200/24 dev eth0
 
 echo "== a private link is preferred where it reaches the manager, and a public one is tested"
 says "" ctl swarm init
+drop 'ip daddr 198.18.0.11 udp dport 4789'
+said=$(join 2 198.18.0.11 2>&1) && fail "a node joined although no overlay packet reaches the manager"
+finds -F "Allow 4789/udp between them" <<<"$said" || fail "the refusal: $said"
+drop 'udp dport 9'
 says "" join 2 203.0.113.1
 apart=('ip saddr 198.18.0.13' 'ip daddr 198.18.0.13')
 drop "${apart[@]}" 'udp dport 7948'
@@ -125,13 +129,16 @@ ctl swarm restore "$fixture/swarm.backup" --passphrase-file "$fixture/passphrase
 former=$(ctl node ls --format '{{.ID}} {{.ManagerStatus}}' | awk '$2 != "Leader" { print $1 }')
 ctl service ls -q | xargs "$SWARM_BIN/swarmctl" --host "$(cluster sock 1)" service rm >/dev/null 2>&1 || true
 says "" join 2 --advertise-addr public0 203.0.113.1
+# The third node has no overlay, and must not hold the switch up.
+echo y | ctl network rm ingress >/dev/null 2>&1
+says "" join 3 --availability pause --advertise-addr public0 203.0.113.1
 for id in $former; do ctl node rm --force --wiped "$id" >/dev/null 2>&1; done
 start_app
 eventually 60 "the tasks run" runs app 2
 eventually 30 "traffic in clear text" reaches 1 2 clear
 doctor_says() { { ctl doctor "${@:2}" || true; } | finds "PROBLEM.*$1"; }
 doctor_says 'still cross public links in clear text' || fail "the doctor misses the clear text"
-doctor_says 'node1, node2: overlay networks still cross' --cluster || fail "the swarm's doctor misses the clear text"
+doctor_says 'node1, node2, node3: overlay networks still cross' --cluster || fail "the swarm's doctor misses the clear text"
 eventually 30 "the doctor names the peer" doctor_says 'no WireGuard handshake with node .*203.0.113.2'
 is "the MTU before the switch" 1450 "$(mtu 1)"
 target=$(task_field 2 .NetworkSettings.Networks.inner.IPAddress)

@@ -103,10 +103,17 @@ private func ip(_ text: String) -> IPv4Address { IPv4Address(text) ?? IPv4Addres
         #expect(found.publicTunnel == nil && found.mtu == before.mtu)
     }
 
+    @Test(arguments: [1420, 1450, 9000])
+    mutating func `a private link's own MTU does not set its node apart from public ones`(link: Int) {
+        observed.linkMTUs = [ip("198.18.0.1"): link]
+        take(.required)
+        #expect(found.mtu == 1370)
+    }
+
     @Test(arguments: [(1500, 1370), (1400, 1280), (1300, 1250)])
     func `encryption never takes IPv6 from a network`(link: Int, mtu: Int) throws {
         var network = try #require(desired.networks["app"])
         (network.publicLinks, network.ipv6) = (.required, IPv6Mapping(ingress: network.subnet))
-        #expect(network.mtu(over: link) == mtu)
+        #expect(network.mtu(over: link, publiclyCarried: link) == mtu)
     }
 }

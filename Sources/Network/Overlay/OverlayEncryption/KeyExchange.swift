@@ -33,7 +33,7 @@ package struct NodeKeys: Sendable, Equatable, Codable {
 
     /// Where a node with the data-path address `sender` sends its WireGuard packets.
     package func endpoint(for sender: IPv4Address) -> IPv4Address {
-        DataPath.isPublic(sender) ? publicAddress ?? address : address
+        DataPath.isPublic(sender) && !DataPath.isPublic(address) ? publicAddress ?? address : address
     }
 
     func key(of generation: UInt64) -> PublishedKey? { keys.first { $0.generation == generation } }

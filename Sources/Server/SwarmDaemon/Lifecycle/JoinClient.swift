@@ -135,6 +135,9 @@ struct JoinClient {
         let (path, manager): (JoinPath, JoinPathServer.Answer) = (JoinPath(context), try await ask(nil))
         var chosen: IPv4Address?
         if request.advertiseAddress.isEmpty, request.dataPathAddress.isEmpty {
+            if let seen = IPv4Address(manager.seenAddress) {
+                try await path.testPrivateLink(from: seen, to: manager, ask)
+            }
             chosen = try await path.privateAddress(insteadOf: manager.seenAddress, to: manager, ask)
         }
         if let own = try record(seenAt: manager.seenAddress, dataPath: chosen).tunnelEnds {

@@ -12,8 +12,8 @@ struct JoinPath {
 
     static let publicTimeout: Duration = .seconds(4)
     private static let privateTimeout: Duration = .seconds(2)
-    /// A narrower link, such as Tailscale's, would leave encrypted overlays no room for IPv6.
-    private nonisolated static let smallestMTU: Int = 1280 + EncryptedTunnel.overhead
+    /// A narrower link, such as Tailscale's, would give this node a smaller MTU than public nodes have.
+    private nonisolated static let smallestMTU: Int = 1500 - EncryptedTunnel.overhead + DesiredTunnel.overhead
 
     private let context: NodeContext
 
@@ -38,10 +38,29 @@ struct JoinPath {
         let source: IPv4Address = LinkProbeSocket.source(towards: target)
         guard !DataPath.isPublic(target), source != target, await privateAddresses(insteadOf: address).contains(source)
         else { return nil }
+        return try await exchangesPackets(from: source, with: manager, ask) ? source : nil
+    }
+
+    /// Throws if two private data paths are on different networks. They would get neither VXLAN nor WireGuard.
+    func testPrivateLink(from own: IPv4Address, to manager: JoinPathServer.Answer, _ ask: Ask) async throws(SwarmError)
+    {
+        guard !DataPath.isPublic(own), let advertised = manager.ends.publicAddress,
+            try await !exchangesPackets(from: own, with: manager, ask)
+        else { return }
+        throw SwarmError(
+            .failedPrecondition,
+            "cannot join: this node has the private address \(own), and no overlay packet passes between it and the "
+                + "manager's data-path address \(manager.ends.address). Allow \(manager.dataPathPort)/udp between "
+                + "them. If they are on different networks, start the swarm with `--advertise-addr \(advertised)`")
+    }
+
+    private func exchangesPackets(
+        from own: IPv4Address, with manager: JoinPathServer.Answer, _ ask: Ask
+    ) async throws(SwarmError) -> Bool {
         let nonce: UInt64 = .random(in: .min ... .max)
-        _ = try await ask(JoinPathServer.Probe(nonce: nonce, address: source))
-        let probe = LinkProbe(vxlanAt: target, port: manager.dataPathPort, nonce: nonce)
-        return try await probe.run(for: Self.privateTimeout, on: context.clock).isEmpty ? source : nil
+        _ = try await ask(JoinPathServer.Probe(nonce: nonce, address: own))
+        let probe = LinkProbe(vxlanAt: manager.ends.address, port: manager.dataPathPort, nonce: nonce)
+        return try await probe.run(for: Self.privateTimeout, on: context.clock).isEmpty
     }
 
     /// Throws if the overlays between this node and the manager need WireGuard, and it would not work.

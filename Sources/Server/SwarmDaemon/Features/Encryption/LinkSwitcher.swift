@@ -16,7 +16,9 @@ final class LinkSwitcher {
     init(_ node: NodeParts, _ keys: OverlayKeyServer) { (self.node, self.keys) = (node, keys) }
 
     func tick() {
-        guard !isWriting, node.driver.isLeader, let step = nextStep(in: node.driver.store) else { return }
+        guard !isWriting, node.driver.isLeader, node.context.ports.encryptor != nil,
+            let step = nextStep(in: node.driver.store)
+        else { return }
         isWriting = true
         Task {
             defer { isWriting = false }

@@ -2,6 +2,7 @@ import Dispatching
 import LinuxNetwork
 import Logging
 import Overlay
+import Reports
 import SwarmCore
 import SwarmNode
 
@@ -36,6 +37,9 @@ final class OverlayEncryptor {
     private var address: IPv4Address?
     /// What was last given to the session of this generation.
     private var stored: (session: Int, state: [UInt8])?
+    /// The address of the default route if it is public, for a node that advertises a private one.
+    private var defaultAddress: IPv4Address?
+    private var hasPublicLink = false
     private var stopAt: Instant?
     private var busyUntil = Instant.zero
     private var wakeUps: AsyncStream<Void>.Continuation?
@@ -47,6 +51,7 @@ final class OverlayEncryptor {
     /// Supervises the devices of an earlier daemon from the start, also while the node is locked.
     func connect(to node: NodeParts, _ server: OverlayKeyServer) {
         (driver, client) = (node.driver, OverlayKeyClient(node, server))
+        defaultAddress = IPv4Address(node.context.facts.defaultAddress).flatMap { DataPath.isPublic($0) ? $0 : nil }
         if configuration.hasState { wake() }
     }
 
@@ -61,7 +66,9 @@ final class OverlayEncryptor {
             await wait(upTo: Self.passTimeout) { mesh == nil }
             return nil
         }
-        guard !networks.isEmpty else {
+        // The swarm switches only after every handshake, also with a node that has no overlay yet.
+        hasPublicLink = tunnel.hasPublicLink
+        guard !networks.isEmpty || hasPublicLink else {
             if mesh != nil, stopAt == nil { stopAt = clock.now() + Self.lingerTime }
             return nil
         }
@@ -135,7 +142,7 @@ final class OverlayEncryptor {
         let (former, update) = (snapshot?.report, client?.takeUpdate())
         if snapshot == nil, let state = driver?.session?.storedMesh { await mesh.restore(state) }
         var own: NodeKeys? = address.map { NodeKeys(address: $0) }
-        own?.publicAddress = driver?.session?.record.tunnelEnds?.publicAddress
+        own?.publicAddress = driver?.session?.record.tunnelEnds?.publicAddress ?? defaultAddress
         snapshot = await mesh.reconcile(
             own: own, update: update,
             isMember: { !removed.contains($0) && admitted?.contains($0) != false }, now: { [clock] in clock.now() })
@@ -155,12 +162,13 @@ final class OverlayEncryptor {
         session.storedMesh = state
     }
 
-    /// Every change of a report wakes all nodes, so handshakes are in it only while the leader waits for them.
+    /// Every change of a report wakes all nodes, so handshakes are in it only while the leader may wait for them.
     private func report(of snapshot: WireGuardMesh.Snapshot) -> KeyReport {
         var report: KeyReport = snapshot.report
         // Until the networks are applied, the node is not ready for any step.
-        report.publicLinks = publicLinks ?? (networks.contains { $0.publicLinks != nil } ? .offered : nil)
-        guard publicLinks == .offered else { return report }
+        let isPending: Bool = publicLinks == nil && networks.contains { $0.publicLinks != nil }
+        report.publicLinks = isPending ? .offered : publicLinks
+        guard hasPublicLink, !isPending, publicLinks ?? .offered == .offered else { return report }
         let time: Timestamp = clock.timestamp()
         report.connectedPeers = Set(snapshot.sessions.filter { $0.isAlive(at: time) }.map(\.node))
         return report
