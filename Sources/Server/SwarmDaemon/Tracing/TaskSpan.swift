@@ -34,8 +34,15 @@ struct TaskSpan: Sendable {
         defer { span.end() }
         do { return try await body() } catch {
             span.attributes["error.type"] = error.code.rawValue
-            span.setStatus(SpanStatus(code: .error, message: Redaction.error(error.description, of: [task.spec])))
+            span.setStatus(SpanStatus(code: .error, message: task.spec.spanMessage(error.description)))
             throw error
         }
+    }
+}
+
+extension TaskSpec {
+    /// An error about this spec, for a span. Spans leave the swarm, so it lacks the program's name too.
+    func spanMessage(_ error: String) -> String {
+        Redaction.text(Redaction.error(error, of: [self]), hiding: Redaction.values(in: self))
     }
 }

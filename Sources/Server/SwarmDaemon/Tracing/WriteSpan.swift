@@ -32,7 +32,7 @@ struct WriteSpan {
     private func message(of error: SwarmError) -> String {
         switch request {
         case .createService(let spec, _), .updateService(_, _, let spec, _):
-            Redaction.error(error.message, of: [spec.taskTemplate])
+            spec.taskTemplate.spanMessage(error.message)
         default: error.code.rawValue
         }
     }
