@@ -30,8 +30,10 @@ example() {
   status 0 "$name: deploy" stack deploy "${files[@]}" --resolve-image never --wait --timeout 60s "$name"
   status 0 "$name: the plan after" stack plan "${files[@]}" --resolve-image never "$name"
   ctl stack deploy "${files[@]}" --resolve-image never --wait "$name" >"$CLUSTER_DIR/out" 2>"$CLUSTER_DIR/addresses"
+  [ -z "${WARNING:-}" ] || finds "$WARNING" "$CLUSTER_DIR/addresses" || fail "$name: no warning '$WARNING'"
   # Not every stand-in for an image has a server.
-  ! finds -vE '^ADDRESS| listening *$|does not listen on port' "$CLUSTER_DIR/addresses" || fail "$name: $(cat "$CLUSTER_DIR/addresses")"
+  ! finds -vE "^ADDRESS| listening *\$|does not listen on port${WARNING:+|$WARNING}" "$CLUSTER_DIR/addresses" ||
+    fail "$name: $(cat "$CLUSTER_DIR/addresses")"
   [ ! -s "$CLUSTER_DIR/out" ] || fail "$name: deploying the same did something: $(cat "$CLUSTER_DIR/out")"
   status 2 "$name: the plan of a change" env "$change" "$root/Scripts/cluster" ctl 1 stack plan "${files[@]}" --resolve-image never "$name"
   said '^~ service'
@@ -122,7 +124,7 @@ is "configs of anybody" "" "$(docker config ls -q)$(ctl config ls -q)$(ctl confi
 monitoring=("$root/Compose/monitoring/stack.yml" "$here/stacks/monitoring.yml")
 status 1 "monitoring without a password" stack deploy -c "${monitoring[0]}" --resolve-image never monitoring
 said "GRAFANA_PASSWORD.*choose a password"
-GRAFANA_PASSWORD=test example monitoring ALERT_URL=http://198.18.0.200/ "${monitoring[@]}"
+GRAFANA_PASSWORD=test WARNING='no alert will arrive' example monitoring ALERT_URL=http://198.18.0.200/ "${monitoring[@]}"
 eventually 20 "Grafana's files" logged monitoring 'grafana.*files 5$'
 removed monitoring
 

@@ -77,7 +77,7 @@ is "the first commit" one "$(text)"
 ctl stack history site | finds "git-$(git -C "$work/site" rev-parse --short=12 HEAD)" || fail "the revision has no commit"
 polls 0 'is at commit'
 ctl service update --detach --label-add by=hand site_web >/dev/null
-polls 0 'has drifted.*hand'
+polls 0 'has drifted.*deploy.labels.by: <redacted>'
 ctl service update --detach --env-add REPAIR_DRIFT=true site-git_sync >/dev/null
 
 commit two 'sleep 1000'

@@ -134,7 +134,7 @@ def step_change_and_conflict() -> None:
     first = open_tab()
     sign_in("operator", "--stack=ledger")
     press("Stacks", "ledger", "Edit")
-    edit(FILE, "labels:", "\nowner: <b class=injected>")
+    edit(FILE, "labels:", "\n<b class=injected>owner: <b class=injected>")
     press("Review the plan", "Deploy")
     see_result("Deployment succeeded")
     browser.command("/window", {"handle": first})
@@ -170,7 +170,8 @@ def step_config() -> None:
 def step_rollback() -> None:
     press("Stacks", "ledger", "Changes of revision 3")
     browser.see("[data-revision='1'] .badge", "Converged")
-    browser.see("dialog .plan del", "<b class=injected>")
+    browser.see("dialog .plan dt", "<b class=injected>")
+    browser.see("dialog .plan del", "<redacted>")
     reach("From")
     browser.type(DOWN)
     browser.see("dialog .equivalent", "swarmctl stack diff ledger 1 3")
