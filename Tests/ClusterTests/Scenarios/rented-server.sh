@@ -129,11 +129,11 @@ ctl swarm restore "$fixture/swarm.backup" --passphrase-file "$fixture/passphrase
 former=$(ctl node ls --format '{{.ID}} {{.ManagerStatus}}' | awk '$2 != "Leader" { print $1 }')
 ctl service ls -q | xargs "$SWARM_BIN/swarmctl" --host "$(cluster sock 1)" service rm >/dev/null 2>&1 || true
 says "" join 2 --advertise-addr public0 203.0.113.1
-# The third node has no overlay, and must not hold the switch up.
-echo y | ctl network rm ingress >/dev/null 2>&1
-says "" join 3 --availability pause --advertise-addr public0 203.0.113.1
 for id in $former; do ctl node rm --force --wiped "$id" >/dev/null 2>&1; done
 start_app
+# The third node has no overlay, and must not hold the switch up.
+echo y | ctl network rm ingress >/dev/null
+says "" join 3 --availability pause --advertise-addr public0 203.0.113.1
 eventually 60 "the tasks run" runs app 2
 eventually 30 "traffic in clear text" reaches 1 2 clear
 doctor_says() { { ctl doctor "${@:2}" || true; } | finds "PROBLEM.*$1"; }
