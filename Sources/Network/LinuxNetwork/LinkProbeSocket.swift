@@ -3,7 +3,7 @@ import Glibc
 package import Overlay
 package import SwarmCore
 
-/// The raw socket of a ``LinkProbe``. It gets a datagram after the host's firewall, whoever has the port.
+/// The raw socket of a ``LinkProbe``. It gets a datagram after the host's firewall, even if the port is in use.
 package final class LinkProbeSocket {
     private static let datagramsPerRound = 256
 

@@ -1,6 +1,6 @@
 /// Decides which of a user's values are shown, because any of them may be a password. Names always stay.
 ///
-/// Whoever may update a service gets its whole specification, so no client writes a placeholder back.
+/// A role that may update a service gets its whole specification, so no client writes a placeholder back.
 package enum Redaction: Sendable {
     /// For callers without the right `environment`. They keep labels, which configure proxies such as Traefik.
     case forViewers

@@ -200,7 +200,7 @@ UNSEEN = [one for one in OBJECTS.split() if not {("admin", one, PASSWORD), ("vie
 assert not UNSEEN, UNSEEN
 assert ("viewer", "/services", LABEL) in SEEN
 
-print("whoever may update a service gets its whole specification")
+print("a role that may update a service gets its whole specification")
 for reader in READERS:
     assert "<redacted>" not in request(TOKENS[reader], "GET", "/services")[1]
 GUESS = '/services?filters={"label":["com.swarmd.drain.pre-stop=guess"]}'
