@@ -21,7 +21,7 @@ extension ServiceSpec {
     package var update: UpdateConfig { updateConfig ?? UpdateConfig() }
     package var rollback: UpdateConfig { rollbackConfig ?? UpdateConfig() }
 
-    /// Fills in the defaults that Docker stores, and that are compared to tell whether tasks must be replaced.
+    /// Fills in the defaults that Docker stores.
     package mutating func writeOutTaskDefaults() {
         if taskTemplate.containerSpec != nil {
             if taskTemplate.runtime == nil { taskTemplate.runtime = "container" }
@@ -35,19 +35,25 @@ extension ServiceSpec {
 }
 
 extension UpdateConfig {
+    static let defaultMonitor: Int64 = 5_000_000_000
+
     package var effectiveDelay: Duration { .nanoseconds(delay ?? 0) }
     package var action: String { failureAction.flatMap { $0.isEmpty ? nil : $0 } ?? "pause" }
     package var isStartFirst: Bool { order == "start-first" }
     /// How long a new task is watched: 5 s by default, and always longer than the delay between batches.
     package var effectiveMonitor: Duration {
-        let monitor: Duration = .nanoseconds(monitor.flatMap { $0 == 0 ? nil : $0 } ?? 5_000_000_000)
+        let monitor: Duration = .nanoseconds(monitor.flatMap { $0 == 0 ? nil : $0 } ?? Self.defaultMonitor)
         return effectiveDelay >= monitor ? effectiveDelay + .seconds(1) : monitor
     }
 }
 
+extension RestartPolicy {
+    static let defaultDelay: Int64 = 5_000_000_000
+}
+
 extension TaskSpec {
     /// 5 s by default.
-    package var restartDelay: Duration { .nanoseconds(restartPolicy?.delay ?? 5_000_000_000) }
+    package var restartDelay: Duration { .nanoseconds(restartPolicy?.delay ?? RestartPolicy.defaultDelay) }
     /// `any`, `on-failure` or `none`.
     package var restartCondition: String { restartPolicy?.condition.flatMap { $0.isEmpty ? nil : $0 } ?? "any" }
     package var restartMaxAttempts: UInt64 { restartPolicy?.maxAttempts ?? 0 }
@@ -83,8 +89,10 @@ extension Resources {
 }
 
 extension ContainerSpec {
+    static let defaultStopGracePeriod: Int64 = 10_000_000_000
+
     /// 10 s by default.
-    package var effectiveStopGracePeriod: Duration { .nanoseconds(stopGracePeriod ?? 10_000_000_000) }
+    package var effectiveStopGracePeriod: Duration { .nanoseconds(stopGracePeriod ?? Self.defaultStopGracePeriod) }
 }
 
 extension PortConfig {

@@ -111,21 +111,20 @@ extension SwarmTask {
     ) -> Bool {
         let template = service.spec.taskTemplate
         let (own, wanted) = (endpoint?.spec ?? EndpointSpec(), service.spec.endpointSpec ?? EndpointSpec())
-        guard own == wanted || own.isSummary && own == (taskCopy ?? wanted.taskCopy) else { return false }
+        guard own.meansSame(as: own.isSummary ? taskCopy ?? wanted.taskCopy : wanted) || own == wanted else {
+            return false
+        }
         guard !options.needsNewTasks(for: service.spec.options) else { return false }
         // A rotation does not run finished work again.
         guard secretGeneration == service.secretGeneration || status.state == .complete else { return false }
-        if spec == template { return true }
+        if spec.meansSame(as: template) { return true }
         guard differsOnlyInPlacement(from: template), let node = node() else { return false }
         return node.satisfies(template.placement)
     }
 
     /// Whether nothing but where the task may run has changed since it was made.
     package func differsOnlyInPlacement(from template: TaskSpec) -> Bool {
-        guard spec.placement != template.placement else { return false }
-        var moved = spec
-        moved.placement = template.placement
-        return moved == template
+        !spec.placement.meansSame(as: template.placement) && spec.meansSame(apartFromPlacement: template)
     }
 }
 

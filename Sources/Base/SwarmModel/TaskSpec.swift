@@ -1,6 +1,6 @@
 import SwarmCore
 
-/// The template of a service's tasks: any change of it replaces the tasks.
+/// The template of a service's tasks: any change of its meaning replaces the tasks.
 package struct TaskSpec: Sendable, Hashable, Codable, CustomReflectable {
     package var containerSpec: ContainerSpec? { get { fields.containerSpec } _modify { yield &fields.containerSpec } }
     package var networkAttachmentSpec: NetworkAttachmentSpec? {

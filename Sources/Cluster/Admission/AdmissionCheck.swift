@@ -124,9 +124,8 @@ package struct AdmissionCheck {
     /// Whether the update changes nothing but the replicas, and does not raise them.
     private static func isScaleDown(from old: ServiceSpec, to new: ServiceSpec) -> Bool {
         guard old.mode.replicated != nil, new.mode.replicated != nil, new.replicas <= old.replicas else { return false }
-        return old.taskTemplate == new.taskTemplate && old.labels ?? [:] == new.labels ?? [:]
-            && old.attachments == new.attachments && old.isVirtualIP == new.isVirtualIP
-            && old.endpointSpec?.ports ?? [] == new.endpointSpec?.ports ?? []
+        return old.taskTemplate.meansSame(as: new.taskTemplate) && old.labels ?? [:] == new.labels ?? [:]
+            && old.hasSameNetworks(as: new) && old.endpointSpec.meansSame(as: new.endpointSpec)
     }
 
     /// A spec's author runs code with the service's rights, so it makes no difference who first granted them.

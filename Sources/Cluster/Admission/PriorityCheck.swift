@@ -75,7 +75,8 @@ package struct PriorityCheck {
         let isShipped: Bool = spec.name == "edge" || spec.labels?[TunnelLabel.key] != nil
         if isShipped, spec.labels?[TaskPriority.label] == nil, !hasRoom { return false }
         // An unchanged global service deploys again, as a replicated one does. A job would run again.
-        return spec.mode.global == nil || old?.taskTemplate != spec.taskTemplate || old?.labels != spec.labels
+        return spec.mode.global == nil || old?.taskTemplate.meansSame(as: spec.taskTemplate) != true
+            || old?.labels ?? [:] != spec.labels ?? [:]
     }
 
     private func excess(of spec: ServiceSpec, partner: ServiceSpec?, over limit: Int) -> Violation {

@@ -38,10 +38,10 @@ package struct ReturnToRunningTasks {
         guard var previous = old.previousSpec else { return false }
         let count: UInt64 = previous.replicas
         previous.keepAutoscaledCount(of: old.spec)
-        return spec.taskTemplate == previous.taskTemplate && spec.attachments == previous.attachments
+        return spec.taskTemplate.meansSame(as: previous.taskTemplate) && spec.hasSameNetworks(as: previous)
             && spec.replicas <= max(count, previous.replicas)
-            && spec.update == previous.update && spec.rollback == previous.rollback
-            && spec.endpointSpec?.ports ?? [] == previous.endpointSpec?.ports ?? []
+            && spec.update.meansSame(as: previous.update) && spec.rollback.meansSame(as: previous.rollback)
+            && spec.endpointSpec.canonical?.ports == previous.endpointSpec.canonical?.ports
             && !spec.options.needsNewTasks(for: previous.options)
             && (spec.labels ?? [:]).allSatisfy { previous.labels?[$0] == $1 || old.spec.labels?[$0] == $1 }
     }

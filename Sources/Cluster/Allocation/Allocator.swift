@@ -187,7 +187,7 @@ package struct Allocator {
         (task.endpoint, taskEndpoints[service.id]) = (endpoint.withTargets(of: task.endpoint?.spec), endpoint)
         var targets: [(Network, [String]?)] = []
         if service.hasIngressPorts, let ingress = ingress { targets.append((ingress, nil)) }
-        for attachment in task.spec.networks ?? service.spec.networks ?? [] {
+        for attachment in (task.spec.networks?.isEmpty == false ? task.spec.networks : service.spec.networks) ?? [] {
             guard let network = attachment.target.flatMap({ draft.store.networks[$0] }) else { continue }
             targets.append((network, attachment.aliases))
         }

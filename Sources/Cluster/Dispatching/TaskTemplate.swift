@@ -24,10 +24,10 @@ package struct TaskTemplate: Sendable {
         ])
     }
 
-    /// The container spec with every placeholder replaced.
+    /// The container spec with every placeholder replaced, and without the empty values that stand for the image's.
     /// - Throws: `.invalidArgument`, saying which field could not be expanded and why.
     package func expand(_ spec: ContainerSpec) throws(SwarmError) -> ContainerSpec {
-        var (spec, budget) = (spec, TemplateBudget.fields)
+        var (spec, budget) = (spec.withoutEmptyOverrides, TemplateBudget.fields)
         if let hostname = spec.hostname { spec.hostname = try expand(hostname, "hostname", &budget) }
         if let env = spec.env {
             var expanded: [String] = []

@@ -120,7 +120,7 @@ extension Workspace {
         // A reboot says nothing about the version.
         if task.status.isInterrupted == true { return true }
         guard let node = store.nodes[task.nodeID ?? ""] else {
-            return task.spec.placement != service.spec.taskTemplate.placement
+            return !task.spec.placement.meansSame(as: service.spec.taskTemplate.placement)
         }
         return !node.satisfies(service.spec.taskTemplate.placement)
     }

@@ -19,7 +19,8 @@ enum RestartDecision {
         let delays = longest * Int(min(limit, Reconciler.restartsRememberedMax))
         let start = spec.taskTemplate.restartWindow.map { task.status.timestamp + (Duration.zero - $0 - delays) }
         let restarts = slot.tasks.filter { other in
-            other.startAfter != nil && other.spec == task.spec && start.map { other.createdAt >= $0 } ?? true
+            other.startAfter != nil && other.spec.meansSame(as: task.spec)
+                && start.map { other.createdAt >= $0 } ?? true
                 && !other.options.needsNewTasks(for: task.options)
         }
         return UInt64(restarts.count) < limit

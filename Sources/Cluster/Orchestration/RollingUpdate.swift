@@ -302,7 +302,7 @@ extension Workspace {
             old.status.state != .complete || task.handoverAt.map({ $0 < old.status.timestamp }) == true
         else { return false }
         return !slot.outdated.contains {
-            $0.id != old.id && $0.spec == old.spec && $0.status.state == .complete
+            $0.id != old.id && $0.spec.meansSame(as: old.spec) && $0.status.state == .complete
                 && $0.status.timestamp - ($0.runningSince ?? $0.status.timestamp) <= monitor
         }
     }

@@ -92,7 +92,7 @@ extension Workspace {
         service.spec.taskTemplate.containerSpec?.env = variables + input + own
         // A task that has not started follows an update, which may be what lets it start.
         for task in progress.live where task.status.state < .assigned || task.desiredState == .ready {
-            guard task.spec != service.spec.taskTemplate, !task.isHeld else { continue }
+            guard !task.spec.meansSame(as: service.spec.taskTemplate), !task.isHeld else { continue }
             if draft.accepts(.task, task.id) { requestStop(task, for: .superseded, removing: true) }
             revisit(at: now)
         }

@@ -81,12 +81,6 @@ extension Service {
 }
 
 extension ServiceSpec {
-    /// Whether a change from one spec to the other replaces no task.
-    package func hasSameTasks(as other: ServiceSpec) -> Bool {
-        taskTemplate == other.taskTemplate && endpointSpec ?? EndpointSpec() == other.endpointSpec ?? EndpointSpec()
-            && !options.needsNewTasks(for: other.options)
-    }
-
     fileprivate mutating func takeTargets(of version: EndpointSpec?) {
         if let version, let endpointSpec, version.differsOnlyInTargets(from: endpointSpec) {
             self.endpointSpec = version

@@ -86,7 +86,7 @@ extension Workspace {
         draft.put(.task(task))
         guard !slot.hasFallback else { return endReplacement(by: task, as: .failed) }
         guard restoring, task.status.state < .starting, let old = slot.outdated.last(where: { $0.runningSince != nil }),
-            !old.isCurrent, old.spec != task.spec || !old.runsVersion(of: service.spec), hasFiles(of: old)
+            !old.isCurrent, !old.spec.meansSame(as: task.spec) || !old.runsVersion(of: service.spec), hasFiles(of: old)
         else { return }
         requestStop(task, for: .superseded)
         let version: Service = service.withVersion(of: old)

@@ -248,7 +248,7 @@ struct Workspace<Generator: RandomNumberGenerator> {
         }
         let template = service.spec.taskTemplate
         guard !node.satisfies(template.placement) else { return false }
-        if task.spec.placement == template.placement { return true }
+        if task.spec.placement.meansSame(as: template.placement) { return true }
         let isUpdating = ["updating", "rollback_started"].contains(service.updateStatus?.state)
         return !isUpdating && node.version.index > service.version.index
             && task.differsOnlyInPlacement(from: template)

@@ -36,7 +36,9 @@ struct ServiceTally {
                 if Redirection.expiry(of: task, at: now) != nil { shortages[position] = 2 }
                 continue
             }
-            if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now, task.spec == template {
+            if task.hasFailed, task.status.timestamp + Self.failuresRemembered > now,
+                template?.meansSame(as: task.spec) == true
+            {
                 failures[position] += 1
                 hasFailures = true
             }

@@ -28,7 +28,9 @@ package enum Redirection {
         }
         var tried: Set<ObjectID?> = []
         store.forEachTask(ofService: service) {
-            if $0.slot == task.slot, $0.spec == task.spec, expiry(of: $0, at: now) != nil { tried.insert($0.nodeID) }
+            if $0.slot == task.slot, $0.spec.meansSame(as: task.spec), expiry(of: $0, at: now) != nil {
+                tried.insert($0.nodeID)
+            }
         }
         return tried.insert(task.nodeID).inserted
             && store.nodes.sorted.contains {

@@ -341,7 +341,9 @@ extension ServiceSpec {
     /// Field by field, with networks, secrets and configs by their names.
     package func differences(to new: ServiceSpec, networks: [Network]) -> [FieldChange] {
         let names = Dictionary(networks.map { ($0.id, $0.spec.name) }) { first, _ in first }
-        let (old, new) = (named(names), new.named(names))
+        let old = named(names)
+        var new = new.named(names)
+        new.adoptSpelling(of: old)
         // Most services of a stack have not changed, and need no trees to say so.
         return old == new ? [] : SpecDifference.changes(from: old, to: new)
     }

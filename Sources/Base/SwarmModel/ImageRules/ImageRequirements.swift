@@ -51,7 +51,7 @@ package struct ImageRequirements: Sendable, Equatable {
                 return
             }
             let isPinned = ImageReference(image)?.digest != nil
-            self = old.taskTemplate == new.taskTemplate ? .nothing : isPinned ? .reference : .everything
+            self = old.taskTemplate.meansSame(as: new.taskTemplate) ? .nothing : isPinned ? .reference : .everything
         }
     }
 

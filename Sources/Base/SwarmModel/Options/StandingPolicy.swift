@@ -21,9 +21,7 @@ package enum StandingPolicy {
     }
 
     package static func isSameVersion(_ first: ServiceSpec, _ second: ServiceSpec) -> Bool {
-        var template: TaskSpec = first.taskTemplate
-        template.placement = second.taskTemplate.placement
-        return template == second.taskTemplate
+        first.taskTemplate.meansSame(apartFromPlacement: second.taskTemplate)
             && !first.options.differingRows(from: second.options).contains { $0.scope == .version && $0.replacesTasks }
     }
 

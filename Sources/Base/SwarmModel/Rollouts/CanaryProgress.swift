@@ -43,8 +43,7 @@ extension Service {
 extension SwarmTask {
     /// Whether the task runs the containers that `spec` describes, wherever it is placed.
     package func runsVersion(of spec: ServiceSpec) -> Bool {
-        (self.spec == spec.taskTemplate || differsOnlyInPlacement(from: spec.taskTemplate))
-            && !options.needsNewTasks(for: spec.options)
+        self.spec.meansSame(apartFromPlacement: spec.taskTemplate) && !options.needsNewTasks(for: spec.options)
     }
 }
 

@@ -24,7 +24,7 @@ extension ServiceSpec {
         let mounts: [Mount] = taskTemplate.containerSpec?.mounts ?? []
         let writes: Bool = mounts.contains { WritableStorage($0) != nil }
         guard let old else { return writes || Database(serverOf: taskTemplate.containerSpec) != nil }
-        guard mounts == old.taskTemplate.containerSpec?.mounts ?? [],
+        guard taskTemplate.hasSameMounts(as: old.taskTemplate),
             taskTemplate.containerSpec?.dataDirectory == old.taskTemplate.containerSpec?.dataDirectory
         else { return true }
         return writes

@@ -88,7 +88,7 @@ extension Workspace {
         let own: [SwarmTask] = store.sidecars(ofTask: task.id).filter { $0.serviceID == offered.serviceID }
         let isFinished: Bool = own.contains {
             $0.status.state == .complete && $0.spec.restartCondition != "any"
-                && $0.spec == store.services[offered.serviceID]?.spec.taskTemplate
+                && store.services[offered.serviceID]?.spec.taskTemplate.meansSame(as: $0.spec) == true
         }
         let known: SidecarNeed? = task.sidecars?.first { $0.serviceID == offered.serviceID }
         // A task that runs depends on a new sidecar only once that has run, or all tasks would stop serving at once.

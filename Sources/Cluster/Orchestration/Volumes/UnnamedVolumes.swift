@@ -129,8 +129,7 @@ extension MountFinding {
 
 extension Service {
     fileprivate var differsFromPrevious: Bool {
-        let own: ContainerSpec? = spec.taskTemplate.containerSpec
-        let former: ContainerSpec? = previousSpec?.taskTemplate.containerSpec
-        return own?.image != former?.image || own?.mounts != former?.mounts
+        guard let former = previousSpec?.taskTemplate else { return true }
+        return !spec.taskTemplate.hasSameImage(as: former) || !spec.taskTemplate.hasSameMounts(as: former)
     }
 }

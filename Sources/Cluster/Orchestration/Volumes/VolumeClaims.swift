@@ -141,7 +141,7 @@ extension Workspace {
 
     /// The mounts of one volume in the task's version of the service.
     private func mounts(of name: String, _ task: SwarmTask, of service: Service) -> [VolumeMount] {
-        let isPresent: Bool = task.spec.containerSpec?.mounts == service.spec.taskTemplate.containerSpec?.mounts
+        let isPresent: Bool = task.spec.hasSameMounts(as: service.spec.taskTemplate)
         guard !isPresent else { return store.volumes.users(of: name, in: service.id).map(\.mount) }
         return store.volumeMounts(of: service, in: task.spec).filter { $0.matches(name) }
     }
@@ -150,7 +150,8 @@ extension Workspace {
     private mutating func mayUse(_ name: String, _ task: SwarmTask, of service: Service) -> Bool {
         if !mounts(of: name, task, of: service).isEmpty { return true }
         let hasOldSidecar: Bool = store.sidecars(ofTask: task.id).contains { sidecar in
-            !sidecar.isStopped && sidecar.spec != store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate
+            !sidecar.isStopped
+                && store.services[sidecar.serviceID ?? ""]?.spec.taskTemplate.meansSame(as: sidecar.spec) != true
         }
         // The end of a removed service's task brings no other service up for a plan.
         if hasOldSidecar { awaitsOtherService = true }

@@ -93,7 +93,8 @@ package struct MoveTargets {
         let node: Node = ledger.nodes[position]
         guard candidate.tally.counts[position] > 0, node.satisfies(candidate.task.spec.placement) else { return false }
         return store.tasks(ofService: candidate.service.id).contains {
-            $0.nodeID == node.id && $0.slot == candidate.task.slot && $0.takesRoom && $0.spec == candidate.task.spec
+            $0.nodeID == node.id && $0.slot == candidate.task.slot && $0.takesRoom
+                && $0.spec.meansSame(as: candidate.task.spec)
         }
     }
 

@@ -59,7 +59,7 @@ package struct DataRisks {
         let byPath: [String: MountVerdict] = Dictionary(new.1.map { ($0.path, $0) }) { first, _ in first }
         let (from, to): (ServiceSpec, ServiceSpec) = (old.0.spec, new.0.spec)
         var hosts: [Node] = []
-        if from.taskTemplate != to.taskTemplate || from.options.needsNewTasks(for: to.options) {
+        if !from.taskTemplate.meansSame(as: to.taskTemplate) || from.options.needsNewTasks(for: to.options) {
             let running: [SwarmTask] = store.tasks(ofService: old.0.id).filter { $0.status.state == .running }
             hosts = Set(running.compactMap(\.nodeID)).compactMap { store.nodes[$0] }
         }

@@ -120,7 +120,7 @@ struct MountReplacement {
             return true
         }
         guard let database else {
-            return from?.image != to?.image || from?.configs != to?.configs
+            return from?.canonical.image != to?.canonical.image || from?.canonical.configs != to?.canonical.configs
                 || former.location(of: moved.mount.mountPoint)?.isSame(as: place) == true
         }
         // Another maker's image has its own directory.
@@ -144,7 +144,7 @@ struct MountReplacement {
     }
 
     private func hasPresentMounts(_ task: SwarmTask) -> Bool {
-        task.spec.containerSpec?.mounts == old.spec.taskTemplate.containerSpec?.mounts
+        task.spec.hasSameMounts(as: old.spec.taskTemplate)
     }
 
     /// Whether the swarm knows of data there, or the service returns to it.

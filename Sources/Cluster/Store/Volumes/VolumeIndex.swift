@@ -198,7 +198,7 @@ package struct VolumeIndex: Sendable {
 extension Service {
     /// Nil stands for the present version.
     fileprivate func hasMounts(like template: TaskSpec?) -> Bool {
-        template.map { $0.containerSpec?.mounts == spec.taskTemplate.containerSpec?.mounts } ?? true
+        template?.hasSameMounts(as: spec.taskTemplate) ?? true
     }
 
     /// Whether two versions are the same to the other users of their volumes.

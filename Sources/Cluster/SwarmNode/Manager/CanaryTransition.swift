@@ -13,7 +13,7 @@ struct CanaryTransition {
     func service(with spec: ServiceSpec, registryAuth: String?, action: ServiceAction?) throws(SwarmError) -> Service {
         var service: Service = old
         (service.spec, service.registryAuth) = (spec, registryAuth)
-        let keepsVersion: Bool = Self.haveSameContainers(old.spec, spec) && old.spec.attachments == spec.attachments
+        let keepsVersion: Bool = Self.haveSameContainers(old.spec, spec) && old.spec.hasSameNetworks(as: spec)
         if action != nil {
             guard old.stableSpec != nil else { throw Self.nothingToPromote(spec.name) }
             guard keepsVersion else {
@@ -152,7 +152,7 @@ struct CanaryTransition {
     private static func haveSameContainers(_ first: ServiceSpec, _ second: ServiceSpec) -> Bool {
         var template: TaskSpec = first.taskTemplate
         (template.placement, template.networks) = (second.taskTemplate.placement, second.taskTemplate.networks)
-        return template == second.taskTemplate && !first.options.needsNewTasks(for: second.options)
+        return template.meansSame(as: second.taskTemplate) && !first.options.needsNewTasks(for: second.options)
     }
 
     static func nothingToPromote(_ name: String) -> SwarmError {

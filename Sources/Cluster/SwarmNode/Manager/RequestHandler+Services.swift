@@ -78,6 +78,7 @@ extension RequestHandler {
             throw Self.rpc(.unimplemented, "service mode change is not allowed")
         }
         try checkReferences(of: spec, excluding: id)
+        keepSpelling(of: service.spec, in: &spec)
         if let revision = options.revision { return rollBack(service, to: spec, auth, revision: revision) }
         var updated = try CanaryTransition(old: service, store: store, time: time)
             .service(with: spec, registryAuth: auth, action: action == .retry ? nil : action)
@@ -87,6 +88,18 @@ extension RequestHandler {
         }
         updated.recordChange(after: service, by: principal.author, at: time, sources: principal.protectionSources)
         return Outcome(actions: [.update(.service(updated))], response: .done)
+    }
+
+    /// Keeps the stored spelling in the cases where the tasks alone would not show that the new one means the same.
+    private func keepSpelling(of stored: ServiceSpec, in spec: inout ServiceSpec) {
+        let logDriver = stored.taskTemplate.logDriver
+        if store.cluster?.spec.taskDefaults?.logDriver == nil, spec.taskTemplate.logDriver.canonical == nil,
+            logDriver.canonical == nil
+        {
+            spec.taskTemplate.logDriver = logDriver
+        }
+        // A leader of release 0.5 compares the text, and so does the digest of a long list of ports.
+        if !store.hasUpgradedNodes || stored.endpointSpec?.taskCopy.isSummary == true { spec.adoptSpelling(of: stored) }
     }
 
     /// A rollback skips a canary's steps. This one write also takes all traffic from a canary that is running.

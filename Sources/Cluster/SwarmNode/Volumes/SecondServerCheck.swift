@@ -28,7 +28,8 @@ struct SecondServerCheck {
                     + "and \(DatabaseUse.rule). Run one task, or put {{.Task.Slot}} into the "
                     + "\(conflict.place.volume == nil ? "path" : "volume's name") to give each member its own files")
         }
-        guard spec.awaitedServices.isEmpty, old?.spec.taskTemplate != spec.taskTemplate || old?.spec.replicas == 0
+        guard spec.awaitedServices.isEmpty,
+            old?.spec.taskTemplate.meansSame(as: spec.taskTemplate) != true || old?.spec.replicas == 0
         else { return [] }
         return warning(about: service).map { [$0] } ?? []
     }

@@ -24,7 +24,7 @@ struct VolumeSpecCheck {
                 // Without mounts, only a replaced task can lose data.
                 let hasMounts: Bool = service.spec.taskTemplate.containerSpec?.mounts?.isEmpty == false
                 let isSaved: Bool = service.spec.options.backupTarget ?? old?.options.backupTarget != nil
-                guard hasMounts || isSaved || old != nil && old?.taskTemplate != service.spec.taskTemplate else {
+                guard hasMounts || isSaved || old?.taskTemplate.meansSame(as: service.spec.taskTemplate) == false else {
                     continue
                 }
                 var changed = StoreDraft(store, maximumActions: .max)

@@ -1,3 +1,5 @@
+import SwarmModel
+
 /// Docker's rules for `--cap-add` and `--cap-drop`.
 enum CapabilitySet {
     /// Returns the container's capabilities. `available` is what `ALL` stands for.
@@ -6,8 +8,8 @@ enum CapabilitySet {
     /// - Dropping `ALL` grants only what is added by name.
     /// - Otherwise a capability that is both added and dropped is granted.
     static func resolve(add: [String], drop: [String], available: [String]) -> [String] {
-        let added = add.map(SpecificationBuilder.normalizedCapability)
-        let dropped = Set(drop.map(SpecificationBuilder.normalizedCapability))
+        let added = add.map(CapabilityName.normalized)
+        let dropped = Set(drop.map(CapabilityName.normalized))
         if added.contains("ALL") { return available.filter { !dropped.contains($0) } }
         let kept = dropped.contains("ALL") ? [] : SpecificationBuilder.defaultCapabilities
         var seen: Set<String> = []

@@ -21,7 +21,7 @@ enum RequestCheck {
         if let signal = spec.stopSignal, !signal.isEmpty { _ = try SignalName.number(signal) }
         try checkProcessors(request.limits?.nanoCPUs, processors: processors)
         for (option, names) in [("CapAdd", spec.capabilityAdd), ("CapDrop", spec.capabilityDrop)] {
-            for name in (names ?? []).map(SpecificationBuilder.normalizedCapability)
+            for name in (names ?? []).map(CapabilityName.normalized)
             where name != "ALL" && !BoundingSet.known.contains(name) {
                 throw refusal("invalid \(option): unknown capability: \"\(name)\"")
             }

@@ -119,11 +119,6 @@ struct SpecificationBuilder {
         return names.compactMap { values[$0] }
     }
 
-    static func normalizedCapability(_ name: String) -> String {
-        let upper = name.uppercased()
-        return upper == "ALL" || upper.hasPrefix("CAP_") ? upper : "CAP_" + upper
-    }
-
     func capabilitySet() -> [String] {
         CapabilitySet.resolve(
             add: spec.capabilityAdd ?? [], drop: spec.capabilityDrop ?? [], available: Self.everyCapability)

@@ -54,7 +54,7 @@ struct RestartFindings {
     private func recentEndings(in slot: [SwarmTask], like task: SwarmTask) -> Int {
         slot.count {
             $0.status.timestamp + NodeSurvey.failurePeriod > context.now && TaskEnding(ownEndOf: $0) != nil
-                && $0.spec == task.spec
+                && $0.spec.meansSame(as: task.spec)
         }
     }
 

@@ -83,7 +83,9 @@ enum TaskEnding: Hashable {
             return "because the \(replacement.reason.rawValue) no longer needed it, and the previous task stayed"
         }
         if task.isCanary == true { return "as a canary that was rolled back or moved" }
-        if let successor, successor.spec != task.spec || successor.options.needsNewTasks(for: task.options) {
+        if let successor,
+            !successor.spec.meansSame(as: task.spec) || successor.options.needsNewTasks(for: task.options)
+        {
             return "and replaced with another version of the service"
         }
         if context.store.nodes[task.nodeID ?? ""]?.spec.availability == "drain" { return "on a node that is drained" }

@@ -51,7 +51,8 @@ struct ServiceChange: Sendable {
 
     private static func replacesTasks(_ old: Service?, _ new: Service?) -> Bool {
         guard let old, let new else { return true }
-        return old.spec.taskTemplate != new.spec.taskTemplate || old.spec.endpointSpec != new.spec.endpointSpec
+        return !old.spec.taskTemplate.meansSame(as: new.spec.taskTemplate)
+            || !old.spec.endpointSpec.meansSame(as: new.spec.endpointSpec)
             || old.jobStatus?.jobIteration != new.jobStatus?.jobIteration || old.canary != new.canary
             || ServiceOptionTable.rows.contains {
                 $0.replacesTasks && old.spec.labels?[$0.label] != new.spec.labels?[$0.label]

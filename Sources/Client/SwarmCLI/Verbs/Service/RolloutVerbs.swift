@@ -55,7 +55,9 @@ enum RolloutVerbs {
     /// Skips the steps of a canary that an update of `old` has just started. One that ran before is left alone.
     /// Returns the daemon's warnings.
     static func skipNewCanary(after old: Service, _ client: EngineClient) async throws(SwarmError) -> [String] {
-        try await skipCanary(of: old.id, client) { $0.containerSpec != old.spec.taskTemplate.containerSpec }
+        try await skipCanary(of: old.id, client) {
+            $0.containerSpec?.canonical != old.spec.taskTemplate.containerSpec?.canonical
+        }
     }
 
     /// Skips the steps of the service's canary if its task template meets the condition.
