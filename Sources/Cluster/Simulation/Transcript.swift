@@ -42,7 +42,7 @@ extension World {
     private func describe(_ event: AgentEvent) -> String {
         switch event {
         case .found(let containers): "found \(containers.count)"
-        case .configured(let networks): "configured \(networks.map(\.name).joined(separator: " "))"
+        case .configured(let networks, _): "configured \(networks.map(\.name).joined(separator: " "))"
         case .assigned: "assigned"
         case .restored: "restored"
         case .peers(let addresses): "peers \(addresses.keys.sorted().joined(separator: " "))"

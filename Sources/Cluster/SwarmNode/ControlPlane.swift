@@ -1,3 +1,4 @@
+package import Dispatching
 package import LogGathering
 package import Ports
 package import Store
@@ -279,6 +280,8 @@ package protocol ControlPlane: Sendable {
     func assignedTasks() async -> [SwarmTask]
     /// The swarm's networks that they are on, and the ingress network.
     func assignedNetworks() async -> [Network]
+    /// The services and containers on those networks, on all nodes.
+    func assignedServices() async -> [ServiceEndpoints]
     /// Those of this node alone, the predefined `bridge` first.
     func localNetworks() async -> [LocalNetwork]
     /// Makes it, with a subnet that is free when it has none.

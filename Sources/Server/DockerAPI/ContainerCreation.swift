@@ -287,6 +287,12 @@ struct ContainerCreation {
         var endpoint = StandaloneEndpoint(networkID: "", networkName: name, isOverlay: false)
         (endpoint.aliases, endpoint.driverOptions) = (settings?.Aliases ?? [], settings?.DriverOpts)
         endpoint.wantedMAC = try mac(settings?.MacAddress)
+        // A MAC address that was derived from an earlier container's IP address is no choice of the user's.
+        if let former = settings?.IPAddress.flatMap({ IPv4Address($0) }),
+            endpoint.wantedMAC == MACAddress(derivedFrom: former)
+        {
+            endpoint.wantedMAC = nil
+        }
         if name != "bridge" { endpoint.links = try checkedLinks(settings?.Links) }
         endpoint.linkLocalAddresses = try linkLocalAddresses(settings?.IPAMConfig?.LinkLocalIPs)
         if let text = settings?.IPAMConfig?.IPv4Address, !text.isEmpty {

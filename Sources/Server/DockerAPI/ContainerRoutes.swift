@@ -33,6 +33,7 @@ extension EngineRoutes {
             let isTask = try QueryFilters.truth("is-task", in: filters)
             let states: [String]? = filters["status"] ?? (all ? nil : ["running", "paused", "restarting"])
             let containers = try await inState(states, local(to: request).containers())
+            let ancestors = await AncestorFilter(filters["ancestor"] ?? [], in: node.images)
             let list = containers.filter { info -> Bool in
                 if let before, info.createdAt >= before { return false }
                 if let since, info.createdAt <= since { return false }
@@ -44,7 +45,7 @@ extension EngineRoutes {
                         || NamePattern.fits("/" + info.name, filters["name"]))
                     && (filters["health"] ?? [info.health.rawValue]).contains(info.health.rawValue)
                     && (isTask == nil || isTask == (info.labels["com.docker.swarm.task.id"] != nil))
-                    && (filters["ancestor"].map { $0.contains { Self.isMade(info, from: $0) } } ?? true)
+                    && (filters["ancestor"] == nil || ancestors.matches(image: info.image, id: info.imageID))
             }
             let newestFirst = list.sorted { $0.createdAt > $1.createdAt }
             let shown = limit > 0 ? Array(newestFirst.prefix(limit)) : newestFirst
@@ -214,11 +215,6 @@ extension EngineRoutes {
             if states.contains(isRestarting ? "restarting" : info.state.rawValue) { result.append(info) }
         }
         return result
-    }
-
-    private static func isMade(_ info: ContainerInfo, from image: String) -> Bool {
-        info.image == image || info.image == image + ":latest" || info.imageID == image
-            || info.imageID.dropFirst("sha256:".count).hasPrefix(image)
     }
 
     /// What this node knows of tasks by itself: it lists its containers also when there is no leader to ask.

@@ -16,6 +16,7 @@ extension EngineRoutes {
             let name = request.capture("id")
             let local = await localNetwork(name)
             var endpoint = try ContainerCreation.endpoint(local?.name ?? name, body.EndpointConfig)
+            if Self.isOwnMode(name, ofStopped: info) { return Response(.ok) }
             try Self.refuseHostAndNone(name)
             endpoint.networkID = local?.id ?? ""
             if local == nil, let overlay = await current().networks.sorted.first(where: { $0.id == name }) {
@@ -36,7 +37,10 @@ extension EngineRoutes {
             }
             let info = try await self.local(to: request).container(body.Container ?? "")
             let (name, force) = (request.capture("id"), body.Force ?? false)
-            if name == "host", info.request?.standalone?.networkMode == "host" { try Self.refuseHostAndNone(name) }
+            if PredefinedNetwork.name(name) == "host", case .host? = info.request?.network {
+                if !Self.isOwnMode(name, ofStopped: info) { try Self.refuseHostAndNone(name) }
+                return Response(.ok)
+            }
             let local = await localNetwork(name)
             do throws(SwarmError) {
                 try await node.disconnectContainer(info.id, network: local?.name ?? name, force: force)
@@ -48,6 +52,18 @@ extension EngineRoutes {
                 throw error
             }
             return Response(.ok)
+        }
+    }
+
+    /// Whether the network is `host` or `none`, and a stopped container has it anyway at its next start.
+    ///
+    /// Tools that recreate a container disconnect it from all that `inspect` lists, and connect it again if they fail.
+    private static func isOwnMode(_ network: String, ofStopped info: ContainerInfo) -> Bool {
+        guard info.state != .running, info.state != .paused else { return false }
+        return switch PredefinedNetwork.name(network) {
+        case "host": info.request?.network == .host
+        case "none": info.request?.standalone.map { $0.networkMode == "none" && $0.endpoints.isEmpty } ?? false
+        default: false
         }
     }
 

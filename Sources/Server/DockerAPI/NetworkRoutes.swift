@@ -24,9 +24,7 @@ extension EngineRoutes {
                 throw SwarmError(.notFound, "network \(argument) not found")
             }
             let network = try await findNetwork(argument, for: principal).shown(to: principal)
-            let own = network.spec.isConfiguredByNodes ? await node.assignedTasks() : []
-            let visible = Visibility(principal, await current())
-            return try Self.json(Self.document(network, tasks: visible, own: own, isVerbose: isVerbose))
+            return try Self.json(Self.document(await insight(into: network, for: principal), isVerbose: isVerbose))
         }
         addLocalNetworks(&router)
         router.on(.POST, "/networks/create", access: .deployer, stacks: .filtered) { try await createNetwork($0) }
@@ -142,7 +140,7 @@ extension EngineRoutes {
                 Lookup.hasPrefix(network.id, filters["id"] ?? []),
                 Lookup.matches(network.spec.labels, filters["label"] ?? [])
             else { continue }
-            answer.append(Self.document(network.shown(to: request.principal), tasks: visible))
+            answer.append(Self.document(NetworkInsight(network.shown(to: request.principal), in: visible)))
         }
         for network in await node.localNetworks()
         where wantsLocal && (network.name == "bridge" ? wantsBuiltin : wantsCustom) {
@@ -185,9 +183,16 @@ extension EngineRoutes {
         ]
     }
 
-    private static func document(
-        _ network: Network, tasks visible: Visibility, own: [SwarmTask] = [], isVerbose: Bool = false
-    ) -> JSONValue {
+    private func insight(into network: Network, for principal: Principal) async -> NetworkInsight {
+        let own = network.spec.isConfiguredByNodes ? await node.assignedTasks() : []
+        let store = await current()
+        guard store.cluster == nil else { return NetworkInsight(network, in: Visibility(principal, store), own: own) }
+        return await NetworkInsight(
+            network, assigned: node.assignedServices(), own: own, on: node.localState(), for: principal)
+    }
+
+    private static func document(_ insight: NetworkInsight, isVerbose: Bool = false) -> JSONValue {
+        let network = insight.network
         let spec = network.spec
         let ranges = (network.ipam?.configs ?? spec.ipamOptions?.configs ?? []).map {
             config -> JSONValue in
@@ -196,7 +201,6 @@ extension EngineRoutes {
             if let gateway = config.gateway { members["Gateway"] = .string(gateway) }
             return members
         }
-        let insight = NetworkInsight(network: network, visible: visible, own: own)
         let options = (spec.driverConfiguration?.options ?? [:]).merging(network.driverState?.options ?? [:]) { $1 }
         // Beside a user's options Docker's allocator leaves one of its own.
         var addressing = spec.ipamOptions?.driver?.options ?? [:]

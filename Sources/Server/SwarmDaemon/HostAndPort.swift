@@ -16,6 +16,25 @@ enum HostAndPort {
         return port
     }
 
+    /// Refuses an IPv6 address, whose colons would be read as those of a port.
+    static func requireIPv4(_ text: String, as what: String) throws(SwarmError) {
+        guard text.hasPrefix("[") || IPv6Address(String(text.prefix { $0 != "%" })) != nil else { return }
+        throw SwarmError(
+            .invalidArgument,
+            "\(what) address \(text) is IPv6, but nodes reach each other over IPv4: use an IPv4 address")
+    }
+
+    /// Spells every way to say "all addresses" as `0.0.0.0`: `[::]:2377`, `[::]`, `::` and `:2377`.
+    static func listenAddress(_ text: String) throws(SwarmError) -> String {
+        let end = text.hasPrefix("[") ? text.firstIndex(of: "]") : nil
+        let (host, port) = end.map { (text[..<$0].dropFirst(), text[$0...].dropFirst()) } ?? (text[...], "")
+        if IPv6Address(String(host)) == IPv6Address("::"), port.isEmpty || port.hasPrefix(":") {
+            return "0.0.0.0" + port
+        }
+        try requireIPv4(text, as: "listen")
+        return text.hasPrefix(":") ? "0.0.0.0" + text : text
+    }
+
     static func withPort(_ text: String) -> String { text.contains(":") ? text : "\(text):\(clusterPort)" }
 
     /// The host as an address: given as one, or an interface's first address.

@@ -9,6 +9,9 @@ extension NodeRecord {
     mutating func take(
         listen: String, advertise: String, dataPath: String, on machine: MachineAddresses
     ) throws(SwarmError) {
+        let listen = try HostAndPort.listenAddress(listen)
+        try HostAndPort.requireIPv4(advertise, as: "advertise")
+        try HostAndPort.requireIPv4(dataPath, as: "data path")
         func resolve(_ text: String, _ what: String) throws(SwarmError) -> String {
             guard let address = HostAndPort.resolve(text, interfaces: machine.interfaces), address.value != 0 else {
                 throw SwarmError(

@@ -57,16 +57,28 @@ import Testing
         #expect(node.networking == before.0 && node.names == before.1)
     }
 
-    @Test func `a node without the configuration, or without a subnet in it, rejects tasks and says why`() throws {
-        for (known, words) in [
-            ([], "configuration network \"cfg\" does not exist"),
-            ([Self.configuration("")], "configuration network \"cfg\" has no subnet"),
-        ] as [([LocalNetwork], String)] {
-            var (node, _) = try cluster(Self.network("bridge", from: "cfg"), known)
-            let id = try node.createService(NodeHarness.spec("web", networks: ["own"]))
-            #expect(node.running(id).isEmpty)
-            #expect(node.tasks(id).contains { $0.status.err?.contains(words) == true })
-        }
+    @Test func `a node without the configuration rejects tasks and says why`() throws {
+        var (node, _) = try cluster(Self.network("bridge", from: "cfg"), [])
+        let id = try node.createService(NodeHarness.spec("web", networks: ["own"]))
+        #expect(node.running(id).isEmpty)
+        #expect(node.tasks(id).contains { $0.status.err?.contains("network \"cfg\" does not exist") == true })
+    }
+
+    @Test func `a node chooses a free subnet for each network whose configuration has none, and keeps it`() throws {
+        var (node, network) = try cluster(Self.network("bridge", from: "cfg"), [Self.configuration("")])
+        let occupied = ["172.16.0.0/14", "172.21.3.0/24"].compactMap { IPv4Subnet($0) }
+        node.send(.agent(.configured([Self.configuration("")], occupied: occupied)))
+        var second = Self.network("bridge", from: "cfg")
+        second.name = "second"
+        try node.demand(.createNetwork(second))
+        let web = try node.createService(NodeHarness.spec("web", replicas: 2, networks: ["own"]))
+        let other = try node.createService(NodeHarness.spec("other", networks: ["second"]))
+        #expect(node.running(web).count == 2 && node.running(other).count == 1)
+        #expect(addresses(node) == ["172.20.0.2", "172.20.0.3", "172.22.0.2"])
+        #expect(node.networking.networks[network]?.subnet == IPv4Subnet("172.20.0.0/16"))
+        let before = node.networking
+        node.restartAlone()
+        #expect(node.networking == before)
     }
 
     @Test func `without a configuration managers give addresses, and no tunnel or virtual address`() throws {

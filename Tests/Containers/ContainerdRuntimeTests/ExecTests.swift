@@ -123,6 +123,22 @@ extension ContainerdRuntimeService {
         }
     }
 
+    @Test func `a size that comes before the start is the terminal's first`() async throws {
+        try await withRuntime { runtime, _ in
+            var asked = ExecRequest(command: ["stty", "size"])
+            asked.tty = true
+            let exec = try await runtime.exec(try await runtime.sleeper(), asked)
+            try await runtime.resizeExec(exec, width: 163, height: 41)
+            let streams = try await runtime.startExec(exec, ExecStart())
+            defer { streams.detach() }
+            var output: [UInt8] = []
+            for try await (_, bytes) in streams.output { output += bytes }
+            #expect(String(decoding: output, as: UTF8.self) == "41 163\r\n")
+            #expect(try await streams.wait() == 0)
+            await #expect(throws: SwarmError.self) { try await runtime.resizeExec(exec, width: 1, height: 1) }
+        }
+    }
+
     @Test func `a terminal has a size and one stream`() async throws {
         try await withRuntime { runtime, _ in
             let id = try await runtime.sleeper()

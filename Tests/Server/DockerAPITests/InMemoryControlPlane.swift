@@ -1,3 +1,4 @@
+import Dispatching
 import LogGathering
 import Ports
 import Store
@@ -66,6 +67,7 @@ final class InMemoryControlPlane: ControlPlane {
     func publish(_ event: SwarmEvent) {}
     func assignedTasks() -> [SwarmTask] { [] }
     func assignedNetworks() -> [Network] { [] }
+    func assignedServices() -> [ServiceEndpoints] { [] }
     func localNetworks() -> [LocalNetwork] { [] }
     func isRestarting(_ info: ContainerInfo) -> Bool { false }
 

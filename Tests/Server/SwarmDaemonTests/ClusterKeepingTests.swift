@@ -27,6 +27,20 @@ import Testing
 }
 
 @Suite struct HostAndPortTests {
+    @Test(arguments: [
+        ("[::]:2400", "0.0.0.0:2400"), ("[0:0::0]", "0.0.0.0"), ("::", "0.0.0.0"), (":2400", "0.0.0.0:2400"),
+        ("eth0:2400", "eth0:2400"), ("192.0.2.1", "192.0.2.1"),
+    ])
+    func `a listen address may say "all addresses" in IPv6's way`(text: String, meant: String) throws {
+        #expect(try HostAndPort.listenAddress(text) == meant)
+    }
+
+    @Test(arguments: ["[2001:db8::1]:2377", "2001:db8::1", "::1", "[::1]", "fe80::1%eth0", "[::]2377"])
+    func `other IPv6 addresses are refused as such`(text: String) {
+        let error = #expect(throws: SwarmError.self) { try HostAndPort.listenAddress(text) }
+        #expect(error?.message.contains("is IPv6") == true)
+    }
+
     private let interfaces: [(name: String, address: IPv4Address)] = [
         ("eth0", IPv4Address(198 << 24 | 18 << 16 | 11)), ("eth1", IPv4Address(10 << 24 | 1)),
     ]

@@ -134,6 +134,8 @@ package struct ContainerBody: Sendable, Codable {
         package var Aliases: [String]?
         package var DriverOpts: [String: String]?
         package var IPAMConfig: Addresses?
+        /// The address that `inspect` showed, if a client sends those settings back.
+        package var IPAddress: String?
         package var NetworkID: String?
         package var Links: [String]?
         package var MacAddress: String?

@@ -31,8 +31,9 @@ package enum AgentEvent: Sendable {
     /// What the runtime holds when the agent comes up, standalone containers included; nothing else is accepted before
     /// it, but for `.configured`.
     case found([ContainerInfo])
-    /// The configurations of this node that networks of the swarm may be made from.
-    case configured([LocalNetwork])
+    /// The configurations of this node that networks of the swarm may be made from, and the subnets that its own
+    /// networks and the host's routes occupy.
+    case configured([LocalNetwork], occupied: [IPv4Subnet] = [])
     case assigned(Assignment)
     /// What was assigned before the restart; no manager has been heard since.
     ///

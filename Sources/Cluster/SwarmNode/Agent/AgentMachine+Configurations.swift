@@ -12,7 +12,7 @@ extension AgentMachine {
     /// The kernel's part of such a network; nil while this node lacks what it needs for it.
     func ownNetwork(_ network: Network) -> DesiredNetwork? {
         // Managers have given subnet and gateway where no configuration does.
-        let own = try? configured(network.spec)
+        let own = try? configured(network.spec, subnet: subnetInUse(on: network.id))
         guard let subnet = own?.subnet ?? network.subnet, let gateway = own?.gateway ?? network.gateway else {
             return nil
         }
@@ -41,19 +41,24 @@ extension AgentMachine {
     /// This node's tasks, with the addresses that it has given them itself.
     package var assignedTasks: [SwarmTask] { (assignment?.tasks ?? []).map(addressed) }
 
-    /// The network as it is on this node.
+    /// The network as it is on this node. `subnet` applies if its configuration has none.
     ///
     /// - Throws: what this node lacks for it.
-    func configured(_ network: NetworkSpec) throws(SwarmError) -> LocalNetwork {
+    private func configured(
+        _ network: NetworkSpec, subnet: @autoclosure () -> IPv4Subnet?
+    ) throws(SwarmError) -> LocalNetwork {
         let name = network.configFrom?.network ?? ""
         guard var made = configurations[name] else {
             throw SwarmError(.notFound, "configuration network \"\(name)\" does not exist")
         }
-        guard made.hasSubnet else {
-            throw SwarmError(
-                .failedPrecondition,
-                "configuration network \"\(name)\" has no subnet for network \(network.name): recreate it with "
-                    + "--subnet")
+        if !made.hasSubnet {
+            guard let chosen = subnet() else {
+                throw SwarmError(
+                    .resourceExhausted,
+                    "no subnet is free for network \(network.name): recreate configuration network \"\(name)\" with "
+                        + "--subnet")
+            }
+            made.subnet = chosen
         }
         made.name = network.name
         made.driver = network.driverName
@@ -66,6 +71,7 @@ extension AgentMachine {
         for attachment in task.networksAttachments ?? [] where attachment.network.spec.isConfiguredByNodes {
             guard givenAddresses[task.id]?[attachment.network.id] == nil else { continue }
             let address = try freeAddress(for: task, on: attachment.network)
+            if subnetInUse(on: attachment.network.id) == nil { isNetworkStale = true }
             givenAddresses[task.id, default: [:]][attachment.network.id] = address
         }
     }
@@ -73,7 +79,21 @@ extension AgentMachine {
     private func freeAddress(for task: SwarmTask, on network: AttachedNetwork) throws(SwarmError) -> IPv4Subnet {
         let taken = Set(givenAddresses.values.compactMap { $0[network.id]?.address })
         let wanted = task.spec.networks?.first { $0.target == network.id }?.wantedAddress
-        return try configured(network.spec).freeAddress(wanted: wanted, besides: taken)
+        return try configured(network.spec, subnet: subnetInUse(on: network.id) ?? freeSubnet)
+            .freeAddress(wanted: wanted, besides: taken)
+    }
+
+    /// The subnets from which this node has given addresses.
+    package var givenSubnets: [IPv4Subnet] { Array(Set(givenAddresses.values.flatMap(\.values).map(\.canonical))) }
+
+    /// A subnet that this node has chosen lasts as long as an address in it, and so also outlasts a restart.
+    private func subnetInUse(on network: ObjectID) -> IPv4Subnet? {
+        givenAddresses.values.compactMap { $0[network]?.canonical }.min { $0.network < $1.network }
+    }
+
+    private var freeSubnet: IPv4Subnet? {
+        let shared = (assignment?.networks ?? []).compactMap(\.subnet)
+        return LocalPools.subnet(avoiding: occupiedSubnets + givenSubnets + shared + [facts.localSubnet])
     }
 
     func addressed(_ task: SwarmTask) -> SwarmTask {

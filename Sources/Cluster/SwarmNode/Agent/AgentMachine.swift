@@ -23,6 +23,8 @@ package struct AgentMachine: Sendable {
     var configurations: [String: LocalNetwork] = [:] {
         didSet { if configurations != oldValue { isNetworkStale = true } }
     }
+    /// What a network must avoid if its configuration has no subnet.
+    var occupiedSubnets: [IPv4Subnet] = []
     /// By task and network: what this node has given from its configurations.
     var givenAddresses: [ObjectID: [ObjectID: IPv4Subnet]] = [:]
     var networkVersion: UInt64 = 0
@@ -82,7 +84,8 @@ package struct AgentMachine: Sendable {
     package mutating func receive(_ event: AgentEvent, at time: Timestamp) -> [AgentEffect] {
         var effects: [AgentEffect] = []
         switch event {
-        case .configured(let list):
+        case .configured(let list, let occupied):
+            occupiedSubnets = occupied
             configurations = Dictionary(list.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
             if let assignment { noteAttachments(assignment) }
         case .found(let all):

@@ -382,14 +382,9 @@ extension StandaloneMachine {
 
     // MARK: The whole
 
-    /// The subnet for a new network of this node: Docker's own pools, and none that something else uses.
+    /// The subnet for a new network of this node.
     package func freeSubnet(avoiding taken: [IPv4Subnet]) -> IPv4Subnet? {
-        let used = taken + ([bridge] + networks).filter(\.hasSubnet).map(\.subnet)
-        let large = (17...31).map { IPv4Subnet(IPv4Address(172 << 24 | $0 << 16), prefixLength: 16) }
-        let small = (0..<16).map {
-            IPv4Subnet(IPv4Address(192 << 24 | 168 << 16 | $0 << 12), prefixLength: 20)
-        }
-        return (large + small).first { candidate in !used.contains { $0.overlaps(candidate) } }
+        LocalPools.subnet(avoiding: taken + ([bridge] + networks).filter(\.hasSubnet).map(\.subnet))
     }
 
     /// Whether a container that runs, or is about to, is on the network.
@@ -414,7 +409,7 @@ extension StandaloneMachine {
             where !endpoint.isOverlay && endpoint.networkID != bridge.id {
                 guard let address = endpoint.address?.address else { continue }
                 containers[endpoint.networkID, default: []].append(
-                    NameService.ContainerRecord(address: address, names: member.names(on: endpoint)))
+                    NameService.ContainerRecord(address: address, names: [member.name] + member.aliases(on: endpoint)))
             }
         }
         for (id, network) in local where result.networks[Self.key(id, bridge)] != nil && id != bridge.id {

@@ -140,13 +140,11 @@ package struct StandaloneMember: Sendable, Equatable {
         return joins.contains { $0.version > version }
     }
 
-    /// The names by which other containers find it, besides its own.
-    func aliases(on endpoint: StandaloneEndpoint) -> [String] { [String(id.prefix(12))] + endpoint.aliases }
-
-    /// All names by which others find it on a network of this node: also its host name, unless that is this machine's.
-    func names(on endpoint: StandaloneEndpoint) -> [String] {
-        let names = [name] + aliases(on: endpoint)
-        return names.contains(hostname) || wishes.host?.utsMode == "host" ? names : names + [hostname]
+    /// The names by which other containers find it, besides its own: also its host name, unless that is this machine's.
+    func aliases(on endpoint: StandaloneEndpoint) -> [String] {
+        let aliases = [String(id.prefix(12))] + endpoint.aliases
+        let isKnown = hostname == name || aliases.contains(hostname)
+        return isKnown || wishes.host?.utsMode == "host" ? aliases : aliases + [hostname]
     }
 
     func index(ofNetwork text: String) -> Int? {

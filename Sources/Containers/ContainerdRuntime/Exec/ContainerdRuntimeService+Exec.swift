@@ -43,8 +43,12 @@ extension ContainerdRuntimeService {
 
     package func resizeExec(_ execID: String, width: Int, height: Int) async throws(SwarmError) {
         guard let entry = execs[execID] else { throw Self.noSuchExec(execID) }
-        guard entry.info.isRunning, table[entry.info.containerID].state != .exited else {
+        guard entry.info.exitCode == nil, table[entry.info.containerID].state != .exited else {
             throw SwarmError(.conflict, "exec process \(execID) is not running")
+        }
+        guard entry.info.isRunning else {
+            execs[execID]?.earlySize = ConsoleSize(height: height, width: width)
+            return
         }
         try await client.resizeTerminal(of: entry.info.containerID, execID: execID, width: width, height: height)
     }
@@ -83,7 +87,10 @@ extension ContainerdRuntimeService {
         let prefix = execs[info.id]?.isCheck == true ? LeftoverExec.checkPrefix : LeftoverExec.clientPrefix
         let base = "\(pipeDirectory(of: info.containerID))/\(prefix)-\(info.id)"
         let wantsInput = info.request.attachStdin && !options.isDetached
-        let process = try execProcess(info.request, in: record, hostPID: table[info.containerID].pid)
+        var process = try execProcess(info.request, in: record, hostPID: table[info.containerID].pid)
+        if info.request.tty, let size = execs[info.id]?.earlySize ?? options.consoleSize {
+            process.consoleSize = .init(height: size.height, width: size.width)
+        }
         try await appArmor.prepare(process.apparmorProfile)
         let session = try ExecSession(base: base, input: wantsInput, outputs: streams, poller: poller)
         execs[info.id]?.session = session
@@ -97,7 +104,7 @@ extension ContainerdRuntimeService {
             await client.deleteExec(info.id, in: info.containerID)
             throw Self.execFailure(error)
         }
-        if info.request.tty, let size = options.consoleSize {
+        if info.request.tty, let size = execs[info.id]?.earlySize ?? options.consoleSize {
             // A wrong size is better than no process.
             try? await client.resizeTerminal(
                 of: info.containerID, execID: info.id, width: size.width, height: size.height)

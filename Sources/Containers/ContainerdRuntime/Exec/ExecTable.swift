@@ -6,6 +6,8 @@ struct ExecTable: Sendable {
         var info: ExecInfo
         var session: ExecSession?
         var hasStarted = false
+        /// The terminal's size, if it came before the process ran. Web consoles send it together with the start.
+        var earlySize: ConsoleSize?
         /// False for swarmd's own commands: a probe every second would push all other events out of the history.
         var causesEvent = true
         /// A health check or a readiness command, which is of no use after this daemon has ended.

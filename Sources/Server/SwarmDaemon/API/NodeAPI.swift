@@ -161,6 +161,9 @@ struct NodeAPI: ControlPlane {
     // MARK: Networks
 
     @NodeLoop func assignedNetworks() -> [Network] { node.networks.assigned }
+    @NodeLoop func assignedServices() -> [ServiceEndpoints] {
+        Array(node.driver.machine?.agent.assignment?.services ?? [])
+    }
     @NodeLoop func localNetworks() -> [LocalNetwork] { node.networks.list() }
     func createLocalNetwork(_ asked: LocalNetwork) async throws(SwarmError) -> String {
         RequestNotes.note("network", name: asked.name, id: asked.id, labels: asked.labels)

@@ -48,7 +48,7 @@ struct LocalNetworks {
 
     /// Chooses a free subnet, or checks that the given one is free.
     private func place(_ made: inout LocalNetwork) throws(SwarmError) {
-        let overlays = assigned.compactMap(\.subnet)
+        let overlays = assigned.compactMap(\.subnet) + (driver.machine?.agent.givenSubnets ?? [])
         if made.hasSubnet {
             // A configuration's subnet is free until a network is made from it.
             let shared = sharedConfigurations

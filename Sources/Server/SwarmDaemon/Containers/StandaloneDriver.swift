@@ -16,8 +16,8 @@ final class StandaloneDriver {
 
     weak var lifecycle: ClusterLifecycle?
     private(set) var machine = StandaloneMachine(subnet: AgentFacts.defaultLocalSubnet)
-    /// The configuration-only networks that the agent was told of.
-    private(set) var configurations: [LocalNetwork] = []
+    /// This node's networks as they were when the agent was told of them.
+    private var knownNetworks: [LocalNetwork] = []
     /// The writers of volumes that the agent was told of.
     private(set) var writers: [String: StandaloneWriter] = [:]
     /// The containers that are being started, and have been found to be no second server.
@@ -48,7 +48,7 @@ final class StandaloneDriver {
     /// Reads the local networks that an earlier swarmd saved, and chooses the default bridge's subnet.
     func loadNetworks() async throws(SwarmError) -> [LocalNetwork] {
         let networks = try readNetworks()
-        configurations = networks.filter(\.isConfiguration)
+        knownNetworks = networks
         let host = context.ports.network
         let file = BridgeSubnetFile(dataDirectory: context.configuration.dataDirectory, logger: context.logger)
         machine = StandaloneMachine(
@@ -74,6 +74,12 @@ final class StandaloneDriver {
         network.applyChanges()
     }
 
+    /// What the agent needs to make the swarm's networks from this node's configurations.
+    var configurations: AgentEvent {
+        let occupied = knownNetworks.filter(\.hasSubnet).map(\.subnet) + context.ports.network.hostRoutes()
+        return .configured(knownNetworks.filter(\.isConfiguration), occupied: occupied)
+    }
+
     // MARK: Stepping
 
     func step(_ event: StandaloneEvent) {
@@ -85,9 +91,9 @@ final class StandaloneDriver {
             }
         }
         // The machine knows no networks until it has adopted the stored ones.
-        if machine.isReady, case let known = machine.networks.filter(\.isConfiguration), known != configurations {
-            configurations = known
-            driver.step(.agent(.configured(known)))
+        if machine.isReady, machine.networks != knownNetworks {
+            knownNetworks = machine.networks
+            driver.step(.agent(configurations))
         }
         if case let serving = machine.servingAttachments, serving != servingAttachments {
             servingAttachments = serving

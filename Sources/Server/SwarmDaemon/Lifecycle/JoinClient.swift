@@ -59,6 +59,7 @@ struct JoinClient {
 
     /// Runs before a manager admits the node. A node that fails afterwards stays in the swarm's list and never reports.
     private func checkAddresses() async throws(SwarmError) {
+        for remote in request.remoteAddresses { try HostAndPort.requireIPv4(remote, as: "the manager's") }
         var record = NodeRecord(nodeID: "", dataPathPort: 0, isFounder: false)
         try setAddresses(of: &record, defaultAddress: context.ports.peers.addresses().preferred)
         try await context.ports.peers.checkListening(

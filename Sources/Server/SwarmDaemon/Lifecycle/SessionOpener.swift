@@ -76,7 +76,7 @@ struct SessionOpener {
             makeMachine(record, hasLog: log.damage == nil))
         driver.step(.recovered(log.state))
         if let assignment { driver.step(.restored(assignment)) }
-        driver.step(.agent(.configured(standalone.configurations)))
+        driver.step(.agent(standalone.configurations))
         driver.step(.agent(.standaloneWriters(standalone.writers)))
         driver.step(.gossip(.join(seeds: record.peers.compactMap { PeerAddress($0.gossipAddress) })))
         // Last, because it may have to wait, and the other nodes should hear from this one meanwhile.
