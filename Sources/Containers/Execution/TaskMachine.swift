@@ -26,6 +26,8 @@ package struct TaskMachine: Sendable, Equatable {
     private var networkReason: StatusReason?
     private var ports: PortGate
     private(set) var hasContainer = false
+    /// The container was created, and its command has not run. It has a shim and a process that waits for the start.
+    private var isUnstarted = false
     private var isAttached = false
     private var removalRequested = false
     private var unhealthyOutput: String?
@@ -148,7 +150,7 @@ package struct TaskMachine: Sendable, Equatable {
             return proceed(at: time)
         case .created:
             guard step == .creating else { return [] }
-            hasContainer = true
+            (hasContainer, isUnstarted) = (true, true)
             step = .created
             return proceed(at: time)
         case .healthCheckFound:
@@ -223,6 +225,7 @@ package struct TaskMachine: Sendable, Equatable {
 
     private mutating func started(_ pid: Int, at time: Timestamp) -> [TaskOperation] {
         guard step == .starting else { return [] }
+        isUnstarted = false
         status.containerStatus = ContainerStatus(containerID: containerID, pid: pid, exitCode: 0)
         if !hostModePorts.isEmpty { status.portStatus = PortStatus(ports: hostModePorts) }
         if status.state < .running, status.listeners == nil { status.listeners = ports.initialListeners }
@@ -373,6 +376,7 @@ package struct TaskMachine: Sendable, Equatable {
         case .starting, .running, .withdrawing, .drained, .stopping: break
         case .idle, .preparing, .creating, .created, .closing, .ended, .removing, .gone: return []
         }
+        isUnstarted = false
         status.containerStatus = ContainerStatus(
             containerID: containerID, pid: status.containerStatus?.pid, exitCode: code)
         let last = TaskEnd(
@@ -387,6 +391,9 @@ package struct TaskMachine: Sendable, Equatable {
         guard step == .idle else { return [] }
         (hasImage, hasNetwork, hasContainer) = (true, true, true)
         switch container {
+        case .created where status.state.isTerminal:
+            isUnstarted = true
+            return end(.shutdown, at: time)
         case .created:
             (step, isAttached, hasNetwork) = (.creating, true, false)
             return [.attachNetwork] + receive(.created, at: time)
@@ -436,9 +443,7 @@ package struct TaskMachine: Sendable, Equatable {
             return [.createContainer]
         case .created:
             if let networkFailure {
-                // The container never ran, so it has no log to keep, and it holds a shim.
-                let operations = end(TaskEnd(.rejected, "preparing", error: networkFailure, networkReason), at: time)
-                return step == .ended ? operations + [.removeContainer] : operations
+                return end(TaskEnd(.rejected, "preparing", error: networkFailure, networkReason), at: time)
             }
             guard wantsRun else { return end(.shutdown, at: time) }
             guard hasNetwork else { return [] }
@@ -485,7 +490,9 @@ package struct TaskMachine: Sendable, Equatable {
         step = .ended
         let wasAttached = isAttached
         isAttached = false
-        return (wasAttached ? [.detachNetwork] : []) + proceed(at: time)
+        // A container that never ran has no log to keep, so its processes need not wait for the task's removal.
+        let removal: [TaskOperation] = isUnstarted && !removalRequested ? [.removeContainer] : []
+        return (wasAttached ? [.detachNetwork] : []) + removal + proceed(at: time)
     }
 
     private mutating func report(
