@@ -208,6 +208,7 @@ enum ProtectedRecord {
             rest = rest.dropFirst(count)
         }
         guard fsync(descriptor) == 0, unsafe rename(temporary, path) == 0 else { throw failure(path) }
+        try DiskSync.name(of: path)
     }
 
     private static func failure(_ path: String) -> SwarmError {

@@ -69,7 +69,7 @@ extension ContainerdRuntimeService {
             var place = unsafe clinux_open_beneath(root, mount.destination, ContainerTree.pathOnly, 0)
             if place < 0, errno == ENOENT, Self.isDirectory(source) {
                 // Made here when the container was not started yet: what is copied to the volume must reach it.
-                _ = try? TreeWriter(root: root).makeDirectories(ContainerTree.parts(of: mount.destination))
+                _ = try? TreeWriter(root: root).makeDirectories(mount.destination)
                 place = unsafe clinux_open_beneath(root, mount.destination, ContainerTree.pathOnly, 0)
             }
             guard place >= 0 else { continue }
@@ -147,8 +147,11 @@ extension ContainerdRuntimeService {
         keepThawed(containerID)
         defer { table[containerID].operations.thawedCalls -= 1 }
         let owner = options.isOwnedByUser ? try table.record(of: containerID).namedUser : nil
+        let isTask = try table.record(of: containerID).standalone == nil
         try await withTree(of: containerID, toWrite: true) { tree in
-            try await tree.write(path, container: containerID, options, owner: owner, archive)
+            try await tree.write(
+                path, container: containerID, options, owner: owner, archive,
+                mountPoints: mountPoints(of: containerID, at: tree.root), isTemporary: isTask)
         }
     }
 }
@@ -183,6 +186,13 @@ struct ContainerTree: Sendable {
     /// By bytes, as the kernel does: a slash followed by a combining mark is one Character.
     static func parts(of path: String) -> [String] {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// The last name of a path without a trailing slash, and what comes before it.
+    static func split(_ path: String) -> (folder: String, name: String) {
+        let start = path.utf8.lastIndex(of: UInt8(ascii: "/")).map(path.utf8.index(after:)) ?? path.startIndex
+        let (folder, name) = (String(Substring(path.utf8[..<start])), String(Substring(path.utf8[start...])))
+        return (folder.isEmpty ? "/" : folder, name.isEmpty ? "." : name)
     }
 
     /// Changes only the mount at this path, and neither its source nor those below it.

@@ -19,6 +19,12 @@ struct SnapshotMounts: Sendable {
         return lower.dropFirst("lowerdir=".count).split(separator: ":").map(String.init)
     }
 
+    /// Where the changes to an active snapshot go. One without a parent is a plain directory.
+    var writableDirectory: String? {
+        guard let mount = proto.first, mount.type != "bind" else { return proto.first?.source }
+        return mount.options.first { $0.hasPrefix("upperdir=") }.map { String($0.dropFirst("upperdir=".count)) }
+    }
+
     func writeMarkerFiles() throws(SwarmError) {
         guard let option = proto.first?.options.first(where: { $0.hasPrefix("upperdir=") }) else { return }
         do throws(FileError) {

@@ -83,6 +83,7 @@ extension ContainerdRuntimeService {
         var staging: Task<SwarmError?, Never>?
         do throws(SwarmError) {
             try await makeFiles(for: request, in: directory)
+            try recordFiles.newVolumes(of: request.id).note(anonymous)
             let mounts = try await prepareSnapshot(request.id, of: image)
             let user: OCISpecification.User
             do throws(SwarmError) {
@@ -107,6 +108,7 @@ extension ContainerdRuntimeService {
                 sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
+            try await NestedMounts(specification.mounts, resolved.compactMap(\.description)).makeMountPoints()
             if request.spec.oomScoreAdj ?? 0 == 0 { specification.process.oomScoreAdj = Int64(initialOOMScore) }
             let secretNames = Set(request.secretVariables.map { $0.prefix { $0 != "=" } })
             specification.process.env.removeAll { secretNames.contains($0.prefix { $0 != "=" }) }
@@ -156,7 +158,7 @@ extension ContainerdRuntimeService {
                 }
             }
             if let failure = await staging?.value { throw failure }
-            try recordFiles.commit(request.id)
+            try recordFiles.commit(record)
             // runc has created its mount points by now.
             record.mountHistory?.since = Self.wallTime()
             table[request.id].created(record)
@@ -438,6 +440,7 @@ extension ContainerdRuntimeService {
         logStore.remove(id)
         releaseVolumes((removed.record?.mounts ?? []).map(\.name), of: id)
         if let record = removed.record { leaveVolumes(of: record) }
+        removeVolumes(recordFiles.newVolumes(of: id).names, of: id)
         unsafe umount2(secretDirectory(of: id), Int32(MNT_DETACH))
         sharedNamespaces.remove(id)
         for path in [
@@ -446,6 +449,8 @@ extension ContainerdRuntimeService {
             // Absence is what is wanted.
             try? FileManager.default.removeItem(atPath: path)
         }
+        // containerd has synced its part, so a record that came back could never start.
+        if removed.record?.standalone != nil { try? DiskSync.name(of: directory(of: id)) }
         let code = removed.record?.exitCode ?? (removed.record?.startedAt == nil ? 0 : 137)
         for waiter in removed.waiters.values { waiter.resume(with: code) }
         for session in sessions { await session.discard() }

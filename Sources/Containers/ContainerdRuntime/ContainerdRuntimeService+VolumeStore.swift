@@ -45,6 +45,8 @@ extension ContainerdRuntimeService: VolumeStore {
             return present
         }
         try localVolumes.make(name, VolumeRecord(labels: labels, options: driver?.options ?? [:]), options)
+        try DiskSync.directory(localVolumes.directory + "/" + name)
+        try DiskSync.directory(localVolumes.directory)
         return try await volume(name)
     }
 
@@ -67,6 +69,7 @@ extension ContainerdRuntimeService: VolumeStore {
                 .resourceExhausted,
                 "remove \(name): not all files below \(localVolumes.directory)/\(name) can be removed")
         }
+        try DiskSync.directory(localVolumes.directory)
     }
 
     /// Containers that have the volume or are being given it.

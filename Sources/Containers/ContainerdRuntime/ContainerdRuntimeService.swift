@@ -103,6 +103,7 @@ package actor ContainerdRuntimeService {
             try Directory.make(path)
         }
         try recordFiles.preparePrivateDirectory()
+        try bootIdentity.establish()
         removeTrees()
         logArchive.load()
         let leftovers = LeftoverExec.releasePipes(in: configuration.runDirectory + "/io")
@@ -120,6 +121,7 @@ package actor ContainerdRuntimeService {
                 }
             })
         monitoring.append(Task { await programs.run() })
+        monitoring.append(Task { await LayerRepair(images: images).checkUnsyncedLayers() })
         for exec in leftovers { Task { await exec.remove(using: client) } }
         if isComplete { await sweep() } else { hasLeftovers = true }
     }

@@ -47,6 +47,8 @@ package actor Builder {
     private var isTrimming = false
     /// The caches that have had no build since their old steps were removed.
     private var trimmed: Set<String> = []
+    /// By cache: the wait for its sync.
+    private var syncs: [String: Task<Void, Never>] = [:]
 
     package init(_ settings: Settings) { self.settings = settings }
 
@@ -77,7 +79,14 @@ package actor Builder {
     /// An earlier daemon may have left the files of its builds.
     private func removeLeftovers() async {
         cleanup =
-            cleanup ?? Task { [settings] in try? await BlockingWork.run { Files.remove(settings.directory + "/jobs") } }
+            cleanup
+            ?? Task { [directory = settings.directory] in
+                try? await BlockingWork.run {
+                    for name in Files.names(in: directory) where name == "jobs" || name.hasPrefix("removed-") {
+                        Files.remove(directory + "/" + name)
+                    }
+                }
+            }
         await cleanup?.value
     }
 
@@ -94,6 +103,7 @@ package actor Builder {
             users[cache] = users[cache].flatMap { $0 > 1 ? $0 - 1 : nil }
             trimmed.remove(cache)
             Task { await trim() }
+            scheduleSync(of: cache, in: images.boot)
         }
         if mustWait { try await node.report("Waiting for another build that uses the same cache\n") }
         let (store, reserve) = (BuildahStore(folder: caches + "/" + cache), ReserveGuard(caches, images.directory))
@@ -134,6 +144,7 @@ package actor Builder {
                 network = BuildNetwork(namespace: opened.namespace, resolverFile: job.folder + "/resolv.conf")
                 try Files.write(opened.resolvConf.utf8, to: job.folder + "/resolv.conf", mode: 0o644)
             }
+            try await prepare(store, in: images.boot, node)
             try await store.open()
             isOpen = true
             let run = BuildRun(
@@ -152,6 +163,27 @@ package actor Builder {
         if await Task(operation: { await workspace.close() }).value, isOpen, !Task.isCancelled { store.close() }
         await node.closeNetwork(id: job.id)
         return try result.get()
+    }
+
+    private nonisolated func prepare(_ store: BuildahStore, in boot: String, _ node: any BuildNode) async throws {
+        let sync = CacheSync(store: store)
+        if sync.isSuspect(in: boot) {
+            try await node.report("Discarding the build cache, because the node went down before it was on the disk\n")
+            try await BlockingWork.run { self.delete(store) }
+        }
+        try await BlockingWork.run { () throws(SwarmError) in try sync.willWrite(in: boot) }
+    }
+
+    private func scheduleSync(of cache: String, in boot: String) {
+        syncs[cache]?.cancel()
+        syncs[cache] = Task {
+            guard (try? await Task.sleep(for: CacheSync.delay)) != nil, !Task.isCancelled else { return }
+            syncs[cache] = nil
+            await withIdleStore(cache) { store in
+                // After a failure, the cache stays marked.
+                try? await BlockingWork.run { () throws(SwarmError) in try CacheSync(store: store).sync(in: boot) }
+            }
+        }
     }
 
     /// Removes those of the caches that no build uses, and returns them.
@@ -192,15 +224,15 @@ package actor Builder {
     }
 
     private func remove(_ cache: String) async -> Bool {
-        await withIdleStore(cache) { store in
-            try? await BlockingWork.run { [settings] in
-                // Moved first, so that a crash leaves no half of a store.
-                let removed = settings.directory + "/removed-" + cache
-                Files.remove(removed)
-                Files.move(store.folder, to: removed)
-                Files.remove(removed)
-            }
-        }
+        await withIdleStore(cache) { store in try? await BlockingWork.run { self.delete(store) } }
+    }
+
+    private nonisolated func delete(_ store: BuildahStore) {
+        // Moved first, so that a crash leaves no half of a store.
+        let removed = settings.directory + "/removed-" + store.folder.dropFirst(caches.count + 1)
+        Files.remove(removed)
+        Files.move(store.folder, to: removed)
+        Files.remove(removed)
     }
 
     /// Returns false if a build is using the store or waiting for it.

@@ -1,4 +1,5 @@
 import ClusterSecurity
+import ContainerdRuntime
 import FoundationEssentials
 import SwarmCore
 
@@ -115,6 +116,7 @@ enum StateDirectory {
     }
 
     static func remove(_ path: String) throws(SwarmError) {
+        defer { try? DiskSync.name(of: path) }
         // A thread that was writing a snapshot's image removes it as soon as it sees that nobody wants it: a file that
         // is gone when its turn comes ends the first attempt.
         if (try? FileManager.default.removeItem(atPath: path)) != nil { return }

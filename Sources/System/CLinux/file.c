@@ -82,6 +82,8 @@ long clinux_file_capabilities(int file, void *buffer, long size) {
 
 int clinux_sync_file_system(int descriptor) { return syncfs(descriptor); }
 
+int clinux_start_writeback(int file) { return sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE); }
+
 long clinux_splice_to_file(int pipe, int file, long offset, long count) {
     off64_t position = offset;
     return splice(pipe, NULL, file, &position, count, SPLICE_F_NONBLOCK);

@@ -29,6 +29,9 @@ extension RPCError {
         has("mount callback failed") && ["invalid tar header", "unexpected EOF"].contains(where: has)
     }
 
+    /// The snapshotter has the record of a layer, but not its directory.
+    var isParentMissing: Bool { has("failed to stat parent") && has("no such file or directory") }
+
     var isDiskFull: Bool { message.contains("no space left on device") }
     var isDiskReadOnly: Bool { message.contains("read-only file system") }
 

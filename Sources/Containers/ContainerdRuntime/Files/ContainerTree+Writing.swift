@@ -4,15 +4,18 @@ import Ports
 import SwarmCore
 
 extension ContainerTree {
-    /// An `owner` replaces those that the archive names.
+    /// An `owner` replaces those that the archive names. With `isTemporary`, only the mounts outlive a reboot.
     func write(
         _ path: String, container: String, _ options: ArchiveOptions, owner: TreeWriter.Owner?,
-        _ archive: AsyncThrowingStream<[UInt8], any Error>
+        _ archive: AsyncThrowingStream<[UInt8], any Error>, mountPoints: MountPoints = MountPoints(),
+        isTemporary: Bool = false
     ) async throws {
         try checkDestination(path, container: container, isWritable: options.needsWritableDestination)
         let reader = TarReader(
             Inflate.ifCompressed(archive), keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
-        let writer = TreeWriter(root: root, base: path, owner: owner)
+        var writer = TreeWriter(root: root, base: path, owner: owner)
+        writer.mountPoints = mountPoints
+        var written = UnsyncedFiles(except: isTemporary ? root : nil)
         // The directories around the current entry. Filling one changes its time, so that is set when it is left.
         var unfinished: [TarEntry] = []
         defer { for folder in unfinished { writer.setTime(of: folder) } }
@@ -21,7 +24,9 @@ extension ContainerTree {
             while let folder = unfinished.last, !entry.name.utf8.starts(with: (folder.name + "/").utf8) {
                 writer.setTime(of: unfinished.removeLast())
             }
-            if let file = try writer.add(entry, keepsKinds: options.keepsKinds) {
+            let place = try writer.place(of: entry)
+            written.add(place.name, in: place.folder)
+            if let file = try writer.add(entry, keepsKinds: options.keepsKinds, at: place) {
                 do { try await reader.read { try file.write($0) } } catch {
                     try file.close(isComplete: false)
                     throw error
@@ -30,6 +35,7 @@ extension ContainerTree {
             }
             if entry.kind == .folder { unfinished.append(entry) }
         }
+        try await written.sync()
     }
 
     /// Asks the kernel, because a link may lead from one mount to another. The messages are Docker's.

@@ -33,6 +33,7 @@ package struct FileError: Error, CustomStringConvertible {
 
 extension stat {
     package var isDirectory: Bool { st_mode & S_IFMT == S_IFDIR }
+    var isRegular: Bool { st_mode & S_IFMT == S_IFREG }
 }
 
 /// A directory whose entries are accessed through its descriptor, without following symbolic links.
@@ -107,6 +108,19 @@ package final class OpenDirectory: Sendable {
             if bytes != Array(".".utf8), bytes != Array("..".utf8) { names.append(FileName(bytes: bytes)) }
         }
         return names
+    }
+
+    /// Visits everything below, until `visit` returns false. Returns false then, and for a tree that is too deep.
+    func walk(
+        depth: Int = 0, _ visit: (OpenDirectory, FileName, stat) throws(FileError) -> Bool
+    ) throws(FileError) -> Bool {
+        guard depth < Self.depthMax else { return false }
+        for name in try names() {
+            guard let status = try status(of: name) else { continue }
+            guard try visit(self, name, status) else { return false }
+            if status.isDirectory, try !directory(name).walk(depth: depth + 1, visit) { return false }
+        }
+        return true
     }
 
     package func move(_ name: FileName, to other: OpenDirectory, as newName: FileName) throws(FileError) {

@@ -26,7 +26,7 @@ package struct TreeWriter: Sendable {
                 try entry.setOwnerAndMode(of: descriptor, path)
                 _ = unsafe futimens(descriptor, entry.times)
             }
-            let name: String = ContainerTree.parts(of: path).last ?? "."
+            let name: String = ContainerTree.split(path).name
             try check(unsafe renameat(folder.descriptor, temporary, folder.descriptor, name), "replace", path)
         }
     }
@@ -34,6 +34,8 @@ package struct TreeWriter: Sendable {
     private let root: String
     private let base: String
     private let owner: Owner?
+    /// Nil for a tree that no container uses.
+    var mountPoints: MountPoints?
 
     /// Names start at `base`, a directory within the root. An `owner` replaces those that the archive names.
     package init(root: String, base: String = "/", owner: Owner? = nil) {
@@ -43,14 +45,31 @@ package struct TreeWriter: Sendable {
     /// Returns the file to fill, if the entry is one. With `keepsKinds`, directories and other files do not replace
     /// each other.
     package func add(_ entry: TarEntry, keepsKinds: Bool = false) throws(SwarmError) -> PendingFile? {
+        try add(entry, keepsKinds: keepsKinds, at: place(of: entry))
+    }
+
+    /// The folder of an entry, which is created if it is missing, and the entry's name in it.
+    func place(of entry: TarEntry) throws(SwarmError) -> (folder: OpenDirectory, name: String) {
+        let (folder, name) = ContainerTree.split(base + entry.name)
+        return (try makeDirectories(folder), name)
+    }
+
+    func add(
+        _ entry: TarEntry, keepsKinds: Bool, at place: (folder: OpenDirectory, name: String)
+    ) throws(SwarmError) -> PendingFile? {
         var entry: TarEntry = entry
         if let owner { (entry.uid, entry.gid) = (Int64(owner.uid), Int64(owner.gid)) }
         let path: String = base + entry.name
-        let parts: [String] = ContainerTree.parts(of: path)
-        let directory: OpenDirectory = try makeDirectories(parts.dropLast())
+        let (directory, folder, name) = (place.folder, place.folder.descriptor, place.name)
         defer { withExtendedLifetime(directory) {} }
-        let (folder, name) = (directory.descriptor, parts.last ?? ".")
-        if let isFolder = try? directory.status(of: FileName(name))?.isDirectory {
+        let isFolder = try? directory.status(of: FileName(name))?.isDirectory
+        if entry.kind != .folder || isFolder == false, mountPoints?.includes(name, in: directory) == true {
+            throw SwarmError(
+                .invalidArgument,
+                "cannot replace \(path): a container has a mount there. Change the config, secret or host file that is "
+                    + "mounted, or copy to another path")
+        }
+        if let isFolder {
             if keepsKinds, isFolder != (entry.kind == .folder) {
                 let (old, new) = isFolder ? ("directory", "non-directory") : ("non-directory", "directory")
                 throw SwarmError(.invalidArgument, "cannot overwrite \(old) \"\(path)\" with \(new)")
@@ -96,18 +115,28 @@ package struct TreeWriter: Sendable {
         close(descriptor)
     }
 
-    /// Opens the directory with these names from the root, and makes those that are missing.
-    func makeDirectories(_ names: [String]) throws(SwarmError) -> OpenDirectory {
-        let path: String = "/" + names.joined(separator: "/")
-        var folder: Int32 = unsafe clinux_open_beneath(root, path, O_DIRECTORY, 0)
-        if folder < 0, errno == ENOENT, let name = names.last {
-            let parent: OpenDirectory = try makeDirectories(names.dropLast())
-            do { _ = try parent.makeDirectory(FileName(name), mode: 0o755) } catch {
-                guard error.number == EEXIST else { throw ContainerTree.failure("make", path) }
+    /// Opens the directory at this path from the root, and makes the parts that are missing.
+    func makeDirectories(_ path: String) throws(SwarmError) -> OpenDirectory {
+        let found: Int32 = unsafe clinux_open_beneath(root, path, O_DIRECTORY, 0)
+        if found >= 0 || errno != ENOENT { return OpenDirectory(try check(found, "open", path), FileName(path)) }
+        var (folder, prefix) = (try open("/"), "")
+        for name in ContainerTree.parts(of: path) {
+            prefix += "/" + name
+            guard unsafe mkdirat(folder.descriptor, name, 0o755) == 0 || errno == EEXIST else {
+                throw ContainerTree.failure("make", prefix)
             }
-            folder = unsafe clinux_open_beneath(root, path, O_DIRECTORY, 0)
+            // Only a link or a step upwards needs the whole path, whose cost grows with the depth.
+            if name != "..", let inner = try? folder.directory(FileName(name)) {
+                folder = inner
+            } else {
+                folder = try open(prefix)
+            }
         }
-        return OpenDirectory(try check(folder, "open", path), FileName(path))
+        return folder
+    }
+
+    private func open(_ path: String) throws(SwarmError) -> OpenDirectory {
+        OpenDirectory(try check(unsafe clinux_open_beneath(root, path, O_DIRECTORY, 0), "open", path), FileName(path))
     }
 }
 

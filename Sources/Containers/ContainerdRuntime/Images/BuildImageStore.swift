@@ -25,11 +25,13 @@ package struct BuildImageStore: Sendable {
     private var content: ContentWriter { ContentWriter(client: service.client, lease: "") }
 
     package init(_ runtime: ContainerdRuntimeService) {
-        (service, directory) = (runtime.images, runtime.imageDirectory)
+        (service, directory, boot) = (runtime.images, runtime.imageDirectory, runtime.boot)
     }
 
     /// Where containerd keeps the images.
     package let directory: String
+    /// Changes with each boot of the node.
+    package let boot: String
 
     /// Reads a local image, and counts that as a use, so that the collector leaves it alone.
     package func image(_ reference: String, under rule: ImageRule? = nil) async throws(SwarmError) -> Image {

@@ -127,7 +127,7 @@ struct ContentWriter: Sendable {
         return try await search.run(from: top)
     }
 
-    private func labels(of digest: String) async throws(SwarmError) -> [String: String] {
+    func labels(of digest: String) async throws(SwarmError) -> [String: String] {
         do {
             return try await containerd("Content.Info") {
                 try await client.content.info(.with { $0.digest = digest }, options: ContainerdClient.quick).info.labels

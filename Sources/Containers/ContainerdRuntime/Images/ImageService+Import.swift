@@ -30,6 +30,7 @@ extension ImageService {
             let target = try await self.storeManifest(try changed.encode(file), [diffID], [layer], writer)
             try await self.unpack([layer], diffIDs: [diffID], lease: lease)
             try await self.putRecords([name ?? target.id], target.descriptor)
+            try await LayerRepair(images: self).repair([layer], diffIDs: [diffID], lease: lease)
             return target.id
         }
     }

@@ -149,6 +149,7 @@ extension ImageService {
             }
             let target = try await storeManifest(bytes, decoded.rootfs.diffIDs, layers, writer)
             try await unpack(layers, diffIDs: decoded.rootfs.diffIDs, lease: writer.lease)
+            try await LayerRepair(images: self).repair(layers, diffIDs: decoded.rootfs.diffIDs, lease: writer.lease)
             try await putRecords(names.isEmpty ? [target.id] : names, target.descriptor)
             loaded += names.isEmpty ? [target.id] : names.map { ImageReference($0)?.familiar ?? $0 }
         }
@@ -223,6 +224,7 @@ extension ImageService {
             try await writer.read(manifest.config.digest, limit: Self.configurationBytesMax), "configuration")
         try await writer.relabel(manifest.config.digest, Self.snapshotLabels(file.rootfs.diffIDs))
         try await unpack(manifest.layers, diffIDs: file.rootfs.diffIDs, lease: writer.lease)
+        try await LayerRepair(images: self).repair(manifest.layers, diffIDs: file.rootfs.diffIDs, lease: writer.lease)
         return manifest.config.digest
     }
 

@@ -161,7 +161,7 @@ extension ImageService {
         let top = try await repository.resolve()
         let pinned = "\(reference.repository)@\(top.digest)"
         let names = reference.digest == nil ? [try Self.canonicalName(reference.familiar), pinned] : [pinned]
-        let isCurrent = try await holds(names, top.digest)
+        let isCurrent = try await holds(names, top)
         if !isCurrent {
             try await withLease { lease throws(SwarmError) in
                 let source = RegistryContent(documents: RegistryDocuments(repository: repository, images: self))
@@ -184,17 +184,18 @@ extension ImageService {
                 try await putRecords([name], top, origin: .registry, puller: .user)
             }
         }
+        if puller == .user { try await LayerRepair(images: self).repair(pinned) }
         await report(ImageProgress(status: "Digest: \(top.digest)"))
         let name = reference.digest == nil ? reference.familiar : "\(reference.familiarName)@\(top.digest)"
         let status = isCurrent ? "Image is up to date for" : "Downloaded newer image for"
         await report(ImageProgress(status: "Status: \(status) \(name)"))
     }
 
-    private func holds(_ names: [String], _ digest: String) async throws(SwarmError) -> Bool {
+    private func holds(_ names: [String], _ top: BlobDescriptor) async throws(SwarmError) -> Bool {
         for name in names {
-            guard let record = try await record(named: name), record.target.digest == digest else { return false }
+            guard let record = try await record(named: name), record.target.digest == top.digest else { return false }
         }
-        return true
+        return try await hasBlobs(of: top, names[0])
     }
 }
 

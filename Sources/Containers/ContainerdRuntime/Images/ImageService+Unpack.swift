@@ -27,18 +27,20 @@ extension ImageService {
         try await extract(layer, diffID: diffIDs[index], parent: parent, chainID: chain[index], lease)
     }
 
-    func snapshotExists(_ key: String) async throws(SwarmError) -> Bool {
+    func snapshotExists(_ key: String) async throws(SwarmError) -> Bool { try await snapshot(key) != nil }
+
+    func snapshot(_ key: String) async throws(SwarmError) -> Containerd_Services_Snapshots_V1_Info? {
         do {
-            try await containerd("Snapshots.Stat") {
-                _ = try await client.snapshots.stat(
+            return try await containerd("Snapshots.Stat") {
+                try await client.snapshots.stat(
                     .with {
                         $0.snapshotter = Self.snapshotter
                         $0.key = key
-                    }, options: ContainerdClient.quick)
+                    }, options: ContainerdClient.quick
+                ).info
             }
-            return true
         } catch where error.code == .notFound {
-            return false
+            return nil
         }
     }
 
@@ -61,12 +63,17 @@ extension ImageService {
                     .unknown,
                     "filesystem layer verification failed: \(layer.digest) unpacks to \(applied), not to \(diffID)")
             }
+            // containerd syncs its record of the layer, but not the files.
+            if let directory = SnapshotMounts(proto: mounts).writableDirectory {
+                try await BlockingWork.run { () throws(SwarmError) in try DiskSync.tree(directory) }
+            }
             // The commit measures every file of the layer, so it can take as long as the unpacking.
             try await containerdOnce("Snapshots.Commit") {
                 _ = try await client.snapshots.commit(
                     .with {
                         $0.snapshotter = Self.snapshotter
                         $0.name = chainID
+                        $0.labels = [LayerRepair.syncedLabel: "true"]
                         $0.key = key
                     }, metadata: metadata, options: ContainerdClient.within(Self.applyTimeout))
             }

@@ -98,6 +98,7 @@ package actor ImageService {
     func onFullDisk(_ freeSpace: @escaping @Sendable () async -> Bool) { self.freeSpace = freeSpace }
     func setPeers(_ peers: any ImagePeers) { self.peers = peers }
     func setDirectory(_ path: String) { directory = path }
+    var blobFiles: BlobFiles { BlobFiles(client: client, root: directory) }
 
     func keepingReserve<Value: Sendable>(
         _ subject: String, _ work: @escaping @Sendable () async throws(SwarmError) -> Value
@@ -257,6 +258,7 @@ package actor ImageService {
     func putRecords(
         _ names: [String], _ target: BlobDescriptor, origin: ImageOrigin = .local, puller: ImagePuller? = nil
     ) async throws(SwarmError) {
+        try await blobFiles.sync()
         for name in names {
             defer { invalidate(name) }
             let image = Containerd_Services_Images_V1_Image.with {
@@ -416,6 +418,9 @@ package actor ImageService {
                 for ingest in ingests where ingest.ref.hasPrefix("ingest-") {
                     _ = try await client.content.abort(.with { $0.ref = ingest.ref }, options: ContainerdClient.quick)
                 }
+            }
+            for digest in try await blobFiles.forgetLost() {
+                logger.warning("a power loss has taken a part of an image", metadata: ["blob": "\(digest)"])
             }
         } catch {
             // Leases expire by themselves; the next daemon tries again.

@@ -229,6 +229,7 @@ struct LogFileSet: Sendable {
             (file.size, file.birth) = (header.fileBytes, header.birth)
             return true
         }
+        removeTrailingZeros(of: file.path, descriptor)
         // A record that a power failure cut short is ended, so that the next one does not continue it.
         let (size, newline) = (FileBytes.size(descriptor), [UInt8(ascii: "\n")])
         if size > 0, FileBytes.read(descriptor, at: size - 1, count: 1) != newline,
@@ -239,6 +240,20 @@ struct LogFileSet: Sendable {
         }
         (file.size, file.birth) = (FileBytes.size(descriptor), firstTime(descriptor))
         return true
+    }
+
+    /// A power failure can keep a file's new size without its new data. Log shippers stop at such bytes.
+    private static func removeTrailingZeros(of path: String, _ descriptor: Int32) {
+        var end = FileBytes.size(descriptor)
+        guard end > 0, FileBytes.read(descriptor, at: end - 1, count: 1) == [0] else { return }
+        while end > 0 {
+            let start = max(end - LogPart.chunkBytes, 0)
+            let block = FileBytes.read(descriptor, at: start, count: end - start)
+            guard block.count == end - start else { return }
+            end = block.lastIndex { $0 != 0 }.map { start + $0 + 1 } ?? start
+            if end > start { break }
+        }
+        unsafe truncate(path, off_t(end))
     }
 
     /// The time of the first intact record; 0 for a file without one.

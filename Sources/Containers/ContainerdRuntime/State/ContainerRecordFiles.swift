@@ -18,7 +18,7 @@ struct ContainerRecordFiles: Sendable {
 
     func create(_ record: ContainerRecord) throws(SwarmError) {
         try stage(record)
-        try commit(record.id)
+        try commit(record)
     }
 
     /// Writes both files on another thread. The task's value is its failure.
@@ -32,10 +32,18 @@ struct ContainerRecordFiles: Sendable {
     }
 
     /// Gives the staged file on disk its name, which marks the container as complete.
-    func commit(_ id: String) throws(SwarmError) {
+    func commit(_ record: ContainerRecord) throws(SwarmError) {
+        let id = record.id
         guard unsafe rename(file(of: id) + ".staged", file(of: id)) == 0 else {
             throw SwarmError(.resourceExhausted, "cannot write \(file(of: id)): \(SystemError(errno))")
         }
+        newVolumes(of: id).forget(record.anonymousVolumes)
+        // A task's container never starts again after a reboot.
+        if record.standalone != nil { try DiskSync.name(of: file(of: id)) }
+    }
+
+    func newVolumes(of id: String) -> NewVolumes {
+        NewVolumes(directory: configuration.dataDirectory + "/containers/" + id)
     }
 
     private func stage(_ record: ContainerRecord) throws(SwarmError) {
@@ -83,6 +91,7 @@ struct ContainerRecordFiles: Sendable {
                 "cannot read \(file(of: id)): restore the file, or delete it to have the container killed and removed, "
                     + "and restart swarmd")
         }
+        newVolumes(of: id).forget(record.anonymousVolumes)
         for name in record.coveringVolumes {
             logger.warning(
                 "an anonymous volume covers another mount of this container and will be kept; copy its data over",

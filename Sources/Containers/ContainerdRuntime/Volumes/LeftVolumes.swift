@@ -30,6 +30,7 @@ package struct LeftVolumes: Sendable {
         guard FileManager.default.createFile(atPath: folder(of: kind) + "/" + name, contents: nil) else {
             throw SwarmError(.resourceExhausted, "cannot create a file in \(folder(of: kind))")
         }
+        try DiskSync.directory(folder(of: kind))
     }
 
     package func forget(_ name: String) {

@@ -223,7 +223,6 @@ package struct VolumeCopies: Sendable {
         let staged: String = directory(of: name, stagedBy: operation)
         try write(VolumeRecord(labels: labels, options: [:]), to: staged + "/volume.json")
         try ProtectedRecord.write(Data(), to: staged + "/complete")
-        try sync(staged)
     }
 
     package func isStaged(_ name: String, by operation: ObjectID) -> Bool {
@@ -261,7 +260,6 @@ package struct VolumeCopies: Sendable {
             throw SwarmError(.internal, "cannot encode \(path)")
         }
         try ProtectedRecord.write(bytes, to: path)
-        try sync(Self.parent(of: path))
     }
 
     private func discard(_ path: String) throws(SwarmError) {
@@ -274,21 +272,13 @@ package struct VolumeCopies: Sendable {
             throw SwarmError(
                 .resourceExhausted, "cannot rename \(source) to \(destination): \(SystemText.error(errno))")
         }
-        try sync(Self.parent(of: destination))
-        try sync(Self.parent(of: source))
+        try DiskSync.name(of: destination)
+        try DiskSync.name(of: source)
     }
 
     private func makeDirectory(_ path: String) throws(SwarmError) {
         unsafe mkdir(root, 0o700)
         try Directory.make(path)
-    }
-
-    private func sync(_ directory: String) throws(SwarmError) {
-        let descriptor: Int32 = unsafe open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        defer { if descriptor >= 0 { close(descriptor) } }
-        guard descriptor >= 0, fsync(descriptor) == 0 else {
-            throw SwarmError(.resourceExhausted, "cannot write \(directory) to disk: \(SystemText.error(errno))")
-        }
     }
 
     private static func parent(of path: String) -> String {

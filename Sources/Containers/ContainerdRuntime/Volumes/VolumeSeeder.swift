@@ -1,4 +1,3 @@
-import CLinux
 import Glibc
 
 /// Fills an empty volume with what the image has at the mount's target, so that no task sees a partial copy.
@@ -49,7 +48,7 @@ struct VolumeSeeder {
         do throws(FileError) {
             try TreeCopy.copy(source, to: volume.makeDirectory(staging), metadata: metadata)
             // Otherwise a power failure could leave committed files without their contents.
-            try FileError.check(clinux_sync_file_system(volume.descriptor), volume.name)
+            try DiskSync.tree(volume.directory(staging))
             if try isEmpty() { try volume.move(staging, to: volume, as: Self.committed) }
         } catch {
             // The failure does not matter if another node has seeded the volume in the meantime.

@@ -108,13 +108,16 @@ final class ContextExtractor: Sendable {
 
     /// Nil if nothing has that name yet.
     private func kind(of name: String) throws(SwarmError) -> mode_t? {
-        var (path, kind): (String, mode_t?) = (root, S_IFDIR)
-        for part in name.utf8.split(separator: UInt8(ascii: "/")) where kind != nil {
-            guard kind == S_IFDIR else { throw refusal(name, "leads through a link or a file") }
-            path += "/" + String(decoding: part, as: UTF8.self)
-            kind = Files.kind(path)
+        guard var folder = try? OpenDirectory(path: root) else { return nil }
+        let parts = name.utf8.split(separator: UInt8(ascii: "/")).map { FileName(bytes: Array($0)) }
+        for part in parts.dropLast() {
+            do throws(FileError) { folder = try folder.directory(part) } catch {
+                if error.number == ENOENT { return nil }
+                throw refusal(name, "leads through a link or a file")
+            }
         }
-        return kind
+        guard let last = parts.last else { return S_IFDIR }
+        return (try? folder.status(of: last)).map { $0.st_mode & S_IFMT }
     }
 
     private func refusal(_ name: String, _ reason: String) -> SwarmError {

@@ -83,6 +83,5 @@ extension ResticRepository {
         // restic makes up the directory around a stream.
         if snapshot.isDump { unsafe chmod(root, 0o755) }
         guard unsafe rename(root, directory) == 0 else { throw SwarmError(errno: errno, "cannot create \(directory)") }
-        try DiskSync.sync(directory)
     }
 }

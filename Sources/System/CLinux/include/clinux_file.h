@@ -20,6 +20,8 @@ int clinux_copy_extended_attributes(int source, int target);
 long clinux_file_capabilities(int file, void *buffer, long size);
 /// syncfs(2).
 int clinux_sync_file_system(int descriptor);
+/// Starts to write a file's dirty pages, and does not wait for them (sync_file_range(2)).
+int clinux_start_writeback(int file);
 /// Moves up to `count` bytes from a pipe to `offset` in a file without waiting (splice(2)). Returns as read(2) does.
 long clinux_splice_to_file(int pipe, int file, long offset, long count);
 /// Frees a range of a file and keeps its size. Returns 0, or -1 with errno.

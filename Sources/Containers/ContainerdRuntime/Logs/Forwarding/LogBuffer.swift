@@ -39,6 +39,16 @@ struct LogBuffer: Sendable {
     /// The beginning of the log if no checkpoint can be read.
     func readCheckpoint() -> Checkpoint { read("checkpoint.json") ?? Checkpoint() }
 
+    /// A power failure can keep a checkpoint without the lines before it. New lines would then be skipped.
+    func readCheckpoint(within file: LogFile) -> Checkpoint {
+        let (saved, parts) = (readCheckpoint(), file.parts())
+        defer { for part in parts { close(part.descriptor) } }
+        guard let part = parts.first(where: { $0.birth == saved.file }), part.size < saved.offset else { return saved }
+        let lowered = Checkpoint(file: saved.file, offset: part.size)
+        save(lowered)
+        return lowered
+    }
+
     /// A checkpoint that cannot be written only causes duplicates after a restart.
     func save(_ checkpoint: Checkpoint) {
         guard let json = try? JSONEncoder().encode(Versioned(checkpoint)) else { return }

@@ -44,7 +44,7 @@ actor LogForwarder {
     /// container has ended and all of its lines are delivered.
     func run(shouldStop: @Sendable (_ isDrained: Bool) -> Bool) async {
         defer { disconnect() }
-        var checkpoint = buffer.readCheckpoint()
+        var checkpoint = buffer.readCheckpoint(within: file)
         let delay = min(max(collector.retryDelay, .milliseconds(100)), .seconds(60))
         var backoff = Backoff(initial: delay, maximum: max(delay, Self.retryDelayMax))
         var generator = SystemRandomNumberGenerator()

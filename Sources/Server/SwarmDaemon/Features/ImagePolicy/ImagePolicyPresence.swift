@@ -1,3 +1,4 @@
+import ClusterSecurity
 import Dispatching
 import FoundationEssentials
 import HostSystem
@@ -99,7 +100,7 @@ final class ImagePolicyPresence {
             guard exists != FileManager.default.fileExists(atPath: path) else { return }
             do {
                 if exists {
-                    try Data().write(to: URL(filePath: path))
+                    try ProtectedFile.replace(path, with: [])
                 } else {
                     try FileManager.default.removeItem(atPath: path)
                 }

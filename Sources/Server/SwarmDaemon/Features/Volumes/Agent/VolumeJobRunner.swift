@@ -79,7 +79,7 @@ struct VolumeJobRunner: Sendable {
         let labels: [String: String] = try ClusterCall.decode([String: String].self, metadata)
         // After the first pass too, so that little is left to write while the tasks are stopped.
         try await BlockingWork.run { [copies] () throws(SwarmError) in
-            try DiskSync.sync(directory)
+            try DiskSync.tree(directory)
             if pass == .final { try copies.completeStaging(of: item.name, by: id, labels: labels) }
         }
     }
@@ -105,7 +105,7 @@ struct VolumeJobRunner: Sendable {
             try await backups.restore(job, into: directory, progress: progress)
         }
         try await BlockingWork.run { [copies] () throws(SwarmError) in
-            try DiskSync.sync(directory)
+            try DiskSync.tree(directory)
             let own: [String: String] = copies.labels(of: name)
             try copies.completeStaging(of: name, by: id, labels: own.isEmpty ? job.labels : own)
         }

@@ -17,12 +17,12 @@ struct BackupStaging: Sendable {
     let operation: VolumeOperation
     let room: VolumeRoom
     let progress: VolumeBackupRunner.Progress
+    /// The copies are not synchronized to the disk, so they are good only in this boot.
+    let boot: String
 
     /// No volume's name begins with a dot.
     private var marker: String { directory + "/.complete" }
     private func cloneMarker(of source: VolumeBackupRunner.Source) -> String { directory + "/.cloned/" + source.name }
-    /// The copies are not synchronized to the disk, so they are good only until the machine restarts.
-    private static var bootID: Data? { FileManager.default.contents(atPath: "/proc/sys/kernel/random/boot_id") }
 
     func path(of source: VolumeBackupRunner.Source) -> String { directory + "/" + source.name }
 
@@ -75,13 +75,13 @@ struct BackupStaging: Sendable {
 
     func markComplete() async throws(SwarmError) {
         try await BlockingWork.run { () throws(SwarmError) in
-            try ResticFiles.write(String(decoding: Self.bootID ?? Data(), as: UTF8.self), to: marker)
+            try ResticFiles.write(boot, to: marker)
         }
     }
 
     var isComplete: Bool {
         get async {
-            (try? await BlockingWork.run { FileManager.default.contents(atPath: marker) == Self.bootID ?? Data() })
+            (try? await BlockingWork.run { FileManager.default.contents(atPath: marker) == Data(boot.utf8) })
                 == true
         }
     }

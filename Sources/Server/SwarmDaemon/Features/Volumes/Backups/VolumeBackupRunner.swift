@@ -64,7 +64,8 @@ final class VolumeBackupRunner: Sendable {
             job: job, settings: settings, repository: repository, retention: retention, progress: progress)
         return try await withStaging(of: job.operation.id) { directory throws(SwarmError) in
             let staging = BackupStaging(
-                directory: directory, sources: sources, operation: job.operation, room: room, progress: progress)
+                directory: directory, sources: sources, operation: job.operation, room: room, progress: progress,
+                boot: runtime.boot)
             let direct: DirectUpload? =
                 settings.usesStaging == false ? DirectUpload(upload: upload, staging: staging) : nil
             // The tasks are stopped for this phase, so it waits for no other backup.
