@@ -8,10 +8,6 @@ import Synchronization
 ///
 /// Queries that ask the same while one is on its way wait for its answer.
 final class Forwarder: Sendable {
-    /// Distinct queries in flight to one container's own servers. Further ones are refused at once.
-    static let concurrentMax = 1024
-    /// Askers that wait for one answer.
-    static let waitersMax = 256
     /// With more queries in flight than this, an answered one does not wait for a slow server's late response.
     static let lingeringMax = 128
     /// How long a fallback server's positive response is cached, in seconds. Its negative ones are not cached.
@@ -29,8 +25,6 @@ final class Forwarder: Sendable {
     }
 
     private struct State {
-        /// Holds a place for each key of `waiters`.
-        var pool: SharedPool<UpstreamCache.Key>
         var cache = UpstreamCache()
         var waiters: [UpstreamCache.Key: [Waiter]] = [:]
         /// By ``UpstreamRoute/containerID``.
@@ -38,15 +32,15 @@ final class Forwarder: Sendable {
         var lastNumber: UInt = 0
     }
 
-    private let state: Mutex<State>
+    private let state = Mutex(State())
     private let counters: NameCounters
     private let host: HostResolverFile
     private let connector: UpstreamConnector
+    /// Each waiter has a place.
+    private let pool: ElasticPool
 
-    init(counters: NameCounters, host: HostResolverFile, connector: UpstreamConnector, share: Int) {
-        let limits = PoolLimits("forwarded DNS queries", places: 4096, share: share, reserved: 0, hold: nil)
-        state = Mutex(State(pool: SharedPool(limits)))
-        (self.counters, self.host, self.connector) = (counters, host, connector)
+    init(counters: NameCounters, host: HostResolverFile, connector: UpstreamConnector, pool: ElasticPool) {
+        (self.counters, self.host, self.connector, self.pool) = (counters, host, connector, pool)
     }
 
     func forward(
@@ -100,14 +94,13 @@ final class Forwarder: Sendable {
         }
         let turn = state.withLock { state -> Turn in
             if let known = state.cache.answer(query, key: key, at: now) { return .answer(known) }
-            if let waiting = state.waiters[key]?.count {
-                guard waiting < Self.waitersMax else { return .refuse }
-                state.waiters[key]?.append(waiter)
-                return .wait
+            guard let place = pool.take(for: route.caller) else { return .refuse }
+            let isAsked = state.waiters[key] != nil
+            state.waiters[key, default: []].append { response in
+                place.release()
+                waiter(response)
             }
-            let inFlight = route.containerID.flatMap { state.upstreams[$0]?.queries.count } ?? 0
-            guard inFlight < Self.concurrentMax, state.pool.take(key, for: route.owner) == nil else { return .refuse }
-            state.waiters[key] = [waiter]
+            if isAsked { return .wait }
             state.lastNumber &+= 1
             let number = state.lastNumber
             let upstream = makeQuery(
@@ -144,7 +137,7 @@ final class Forwarder: Sendable {
         let exchange = UpstreamExchange(
             priorities: health.map { $0.priority(route.options, at: now) }, options: route.options)
         return UpstreamQuery(
-            bytes, question, exchange: exchange, servers: servers, connector: connector,
+            bytes, question, exchange: exchange, servers: servers, caller: route.caller, connector: connector,
             on: MultiThreadedEventLoopGroup.singleton.next(), report: report)
     }
 
@@ -163,7 +156,6 @@ final class Forwarder: Sendable {
                 }
                 let isBusy = (state.upstreams[owner]?.queries.count ?? 0) > Self.lingeringMax
                 let waiters = state.waiters.removeValue(forKey: key) ?? []
-                state.pool.release(key)
                 return (waiters, isBusy ? state.upstreams[owner]?.queries[number] : nil)
             }
             for waiter in waiters { waiter(response?.bytes) }

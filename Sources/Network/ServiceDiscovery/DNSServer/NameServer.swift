@@ -15,6 +15,7 @@ package actor NameServer {
     }
 
     private let shared = SharedNames()
+    private let budget: ResolverBudget
     private let forwarder: Forwarder
     private let loop: DatagramLoop
     private var attached: [String: Attached] = [:]
@@ -25,12 +26,12 @@ package actor NameServer {
     /// - Parameters:
     ///   - host: names the servers for containers that have none of their own.
     ///   - upstreamPort: their port, 53 but in tests.
-    ///   - share: how many distinct queries of one stack may wait for a server.
-    package init(host: HostResolverFile, upstreamPort: UInt16 = 53, share: Int = 1536) throws(SwarmError) {
-        let datagrams = try DatagramLoop(shared)
-        let connector = UpstreamConnector(port: upstreamPort, datagrams: datagrams)
-        loop = datagrams
-        forwarder = Forwarder(counters: shared.counters, host: host, connector: connector, share: share)
+    ///   - forwardedQueries: how many queries of all containers may wait for a server.
+    package init(host: HostResolverFile, upstreamPort: UInt16 = 53, forwardedQueries: Int = 4096) throws(SwarmError) {
+        let (datagrams, budget) = (try DatagramLoop(shared), ResolverBudget(forwardedQueries: forwardedQueries))
+        let connector = UpstreamConnector(port: upstreamPort, datagrams: datagrams, responses: budget.responses)
+        (loop, self.budget) = (datagrams, budget)
+        forwarder = Forwarder(counters: shared.counters, host: host, connector: connector, pool: budget.forwarded)
     }
 
     /// Names that are gone are gone before the balancer lets their containers go.
@@ -61,88 +62,30 @@ package actor NameServer {
         // A container on internal networks may still query its own servers: those queries cannot leave its networks.
         if own != nil { scope.forwardsUpstream = true }
         if let present = attached[id] { return present.view.set(scope, own) }
-        attached[id] = try await serve(sockets.duplicate(), ScopeBox(scope, own))
+        attached[id] = try await serve(sockets.duplicate(), ScopeBox(id, scope, own))
     }
 
     private func serve(_ sockets: ResolverSockets, _ view: ScopeBox) async throws -> Attached {
-        let (shared, forwarder) = (self.shared, self.forwarder)
+        let service = StreamService(shared: shared, view: view, forwarder: forwarder, responses: budget.responses)
         let datagram = ResolverSocket(sockets.datagram, view, forwarder)
         let stream = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .retryingFailedAccepts()
+            .retryingFailedAccepts { [budget] in [ConnectionGate(budget.connections, view: view)] }
+            .serverChannelOption(.maxMessagesPerRead, value: 1)
+            // Connections inherit these. The kernel would else let each of them queue megabytes.
+            .serverChannelOption(.socketOption(.so_rcvbuf), value: 8 << 10)
+            .serverChannelOption(.socketOption(.so_sndbuf), value: 16 << 10)
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.maxMessagesPerRead, value: 1)
+            .childChannelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 2048))
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     try pipeline.addHandler(IdleStateHandler(allTimeout: StreamHandler.idleTimeout))
-                    try pipeline.addHandler(StreamHandler(shared: shared, view: view, forwarder: forwarder))
+                    try pipeline.addHandler(StreamHandler(service))
                 }
             }
             .withBoundSocket(sockets.stream).get()
         loop.add(datagram)
         return Attached(view: view, datagram: datagram, stream: stream)
     }
-}
-
-/// Queries over TCP: two bytes of length before each message (RFC 1035 §4.2.2), several on one connection.
-final class StreamHandler: ChannelInboundHandler {
-    typealias InboundIn = ByteBuffer
-    typealias OutboundOut = ByteBuffer
-    static let idleTimeout = TimeAmount.seconds(10)
-    let shared: SharedNames
-    let view: ScopeBox
-    let forwarder: Forwarder
-    private var buffer = ByteBuffer()
-
-    init(shared: SharedNames, view: ScopeBox, forwarder: Forwarder) {
-        (self.shared, self.view, self.forwarder) = (shared, view, forwarder)
-    }
-
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        buffer.writeImmutableBuffer(unwrapInboundIn(data))
-        while let length: UInt16 = buffer.getInteger(at: buffer.readerIndex),
-            buffer.readableBytes >= 2 + Int(length)
-        {
-            buffer.moveReaderIndex(forwardBy: 2)
-            answer(buffer.readBytes(length: Int(length)) ?? [], context)
-        }
-        buffer.discardReadBytes()
-    }
-
-    private func answer(_ bytes: [UInt8], _ context: ChannelHandlerContext) {
-        let (view, start) = (self.view.current, Instant.now())
-        let resolution = shared.resolve(bytes, isStream: true, scope: view.scope)
-        let channel = context.channel
-        func send(_ reply: [UInt8]) {
-            shared.counters.local.add(reply, nanoseconds: Instant.now().nanoseconds - start.nanoseconds)
-            channel.writeAndFlush(Self.framed(reply), promise: nil)
-        }
-        switch resolution {
-        case .answer(let reply):
-            shared.counters.add(answered: 1)
-            send(reply)
-        case .malformed(let reply):
-            shared.counters.add(malformed: 1)
-            send(reply)
-        case .drop:
-            shared.counters.add(malformed: 1)
-            context.close(promise: nil)
-        case .forward(let query):
-            shared.counters.add(forwarded: 1)
-            forwarder.forward(bytes, query, for: view, isStream: true) { reply in
-                channel.writeAndFlush(Self.framed(reply), promise: nil)
-            }
-        }
-    }
-
-    private static func framed(_ reply: [UInt8]) -> ByteBuffer {
-        var out = ByteBuffer()
-        out.writeInteger(UInt16(reply.count))
-        out.writeBytes(reply)
-        return out
-    }
-
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is IdleStateHandler.IdleStateEvent { context.close(promise: nil) }
-    }
-
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }

@@ -33,20 +33,23 @@ final class SharedNames: Sendable {
 /// One container's scope, changed by the agent while its resolver runs.
 final class ScopeBox: Sendable {
     struct View: Sendable {
+        let containerID: String
         var scope: ResolverScope
         /// Nil if the container uses the host's servers.
         var upstreams: ContainerUpstreams?
         /// Changes when anything of it does.
         var version: UInt64 = 0
+
+        var caller: ElasticShares.Caller { ElasticShares.Caller(container: containerID, stack: scope.stack) }
     }
     private let state: Mutex<View>
 
-    init(_ scope: ResolverScope, _ upstreams: ContainerUpstreams?) {
-        state = Mutex(View(scope: scope, upstreams: upstreams))
+    init(_ containerID: String, _ scope: ResolverScope, _ upstreams: ContainerUpstreams?) {
+        state = Mutex(View(containerID: containerID, scope: scope, upstreams: upstreams))
     }
 
     func set(_ scope: ResolverScope, _ upstreams: ContainerUpstreams?) {
-        state.withLock { $0 = View(scope: scope, upstreams: upstreams, version: $0.version + 1) }
+        state.withLock { ($0.scope, $0.upstreams, $0.version) = (scope, upstreams, $0.version + 1) }
     }
     var current: View { state.withLock { $0 } }
 }

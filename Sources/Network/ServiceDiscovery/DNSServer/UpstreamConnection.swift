@@ -1,5 +1,6 @@
 import CLinux
 import LinuxNetwork
+import NameService
 import NIOCore
 import NIOPosix
 import SwarmCore
@@ -31,11 +32,12 @@ enum UpstreamConnection {
 struct UpstreamConnector: Sendable {
     let port: UInt16
     let datagrams: DatagramLoop
+    let responses: ElasticPool
 
     /// `receive` is called on any thread with each message, and with nil on an error or when the socket closes.
     /// The result is nil if the address is invalid or has no route.
     func connect(
-        to server: UpstreamServer, isStream: Bool, on loop: any EventLoop,
+        to server: UpstreamServer, for caller: ElasticShares.Caller, isStream: Bool, on loop: any EventLoop,
         receive: @escaping @Sendable ([UInt8]?) -> Void
     ) -> UpstreamConnection? {
         let opened = try? openInNetworkNamespace(server.namespace) { () throws(SwarmError) -> Int32 in
@@ -50,7 +52,8 @@ struct UpstreamConnector: Sendable {
         let channel = ClientBootstrap(group: loop)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(StreamReader(receive))
+                    let reader = StreamReader(receive) { responses.take(for: caller, weight: $0) }
+                    try channel.pipeline.syncOperations.addHandler(reader)
                 }
             }
             .withConnectedSocket(descriptor)
@@ -62,13 +65,23 @@ struct UpstreamConnector: Sendable {
 private final class StreamReader: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     private let receive: @Sendable ([UInt8]?) -> Void
+    private let reserve: (Int) -> ElasticPool.Place?
+    private var place: ElasticPool.Place?
     private var buffer = ByteBuffer()
 
-    init(_ receive: @escaping @Sendable ([UInt8]?) -> Void) { self.receive = receive }
+    init(_ receive: @escaping @Sendable ([UInt8]?) -> Void, reserve: @escaping (Int) -> ElasticPool.Place?) {
+        (self.receive, self.reserve) = (receive, reserve)
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         buffer.writeImmutableBuffer(unwrapInboundIn(data))
-        guard let message = buffer.readLengthPrefixedSlice(as: UInt16.self) else { return }
+        guard let message = buffer.readLengthPrefixedSlice(as: UInt16.self) else {
+            // A container's own server could leave every response unfinished.
+            guard place == nil, let length = buffer.getInteger(at: 0, as: UInt16.self) else { return }
+            place = reserve(Int(length))
+            if place == nil { context.close(promise: nil) }
+            return
+        }
         receive(Array(message.readableBytesView))
         context.close(promise: nil)
     }

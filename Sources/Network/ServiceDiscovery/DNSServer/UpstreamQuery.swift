@@ -23,6 +23,7 @@ final class UpstreamQuery: @unchecked Sendable {
 
     private let loop: any EventLoop
     private let servers: [UpstreamServer]
+    private let caller: ElasticShares.Caller
     private let connector: UpstreamConnector
     private let id = UInt16.random(in: .min ... .max)
     private let message: [UInt8]
@@ -36,11 +37,12 @@ final class UpstreamQuery: @unchecked Sendable {
 
     init(
         _ bytes: [UInt8], _ question: Question, exchange: UpstreamExchange, servers: [UpstreamServer],
-        connector: UpstreamConnector, on loop: any EventLoop, report: @escaping @Sendable (Event) -> Void
+        caller: ElasticShares.Caller, connector: UpstreamConnector, on loop: any EventLoop,
+        report: @escaping @Sendable (Event) -> Void
     ) {
         message = [UInt8(id >> 8), UInt8(id & 255)] + bytes.dropFirst(2)
         (self.question, self.exchange, self.servers) = (question, exchange, servers)
-        (self.connector, self.loop, self.report) = (connector, loop, report)
+        (self.caller, self.connector, self.loop, self.report) = (caller, connector, loop, report)
     }
 
     func start() { loop.execute { self.advance() } }
@@ -78,7 +80,8 @@ final class UpstreamQuery: @unchecked Sendable {
         if connections[server]?.isStream != isStream {
             if connections[server] == nil { report(.queried(servers[server])) }
             connections[server]?.socket?.close()
-            let socket = connector.connect(to: servers[server], isStream: isStream, on: loop, receive: receive)
+            let socket = connector.connect(
+                to: servers[server], for: caller, isStream: isStream, on: loop, receive: receive)
             connections[server] = Connection(socket: socket, isStream: isStream, openedAt: .now())
         }
         guard let socket = connections[server]?.socket else { return receive(nil) }

@@ -42,11 +42,11 @@ struct UpstreamRoute: Sendable {
     let searchDomains: [String]
     /// Routes with different scopes do not share cached responses.
     let cacheScope: String
-    let owner: PoolOwner
+    let caller: ElasticShares.Caller
 
     init(_ view: ScopeBox.View, host: ResolverConfiguration) {
         containerID = view.upstreams?.containerID
-        owner = PoolOwner(stack: view.scope.stack)
+        caller = view.caller
         let all = view.upstreams?.servers ?? host.nameservers.map { UpstreamServer(address: $0) }
         servers = Array(all.prefix(Self.maximumServers))
         options = ForwardingOptions(view.scope.options.isEmpty ? host.options : view.scope.options)

@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 package import NIOPosix
 
 /// Stops accepting while only the ``DescriptorReserve`` is left, and for a moment after `accept` fails. New clients
@@ -57,10 +57,14 @@ final class AcceptRetryHandler: ChannelInboundHandler {
 extension ServerBootstrap {
     /// Makes the server wait while it cannot accept connections, or would take the process's last descriptors.
     /// With `servesNodes`, the clients are the swarm's nodes, which come before other clients.
-    package func retryingFailedAccepts(servesNodes: Bool = false) -> ServerBootstrap {
+    /// `handlers` are added to the listener's pipeline too.
+    package func retryingFailedAccepts(
+        servesNodes: Bool = false, handlers: @escaping @Sendable () -> [any ChannelHandler] = { [] }
+    ) -> ServerBootstrap {
         serverChannelInitializer { channel in
             channel.eventLoop.makeCompletedFuture {
                 try channel.pipeline.syncOperations.addHandler(AcceptRetryHandler(servesNodes: servesNodes))
+                try channel.pipeline.syncOperations.addHandlers(handlers())
             }
         }
     }

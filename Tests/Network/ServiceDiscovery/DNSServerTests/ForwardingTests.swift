@@ -59,13 +59,14 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
 @Suite(.enabled(if: getuid() == 0, "needs root"), .serialized) struct ForwardingTests {
     /// Creates two namespaces with only loopback, and a name server whose container IDs are their names.
     private func withContainers(
-        _ file: TemporaryResolverFile, port: Int = 53, share: Int = 64,
+        _ file: TemporaryResolverFile, port: Int = 53, queries: Int = 128,
         _ body: (NameServer, String, String) async throws -> Void
     ) async throws {
         let names = (0..<2).map { _ in "dns\(getpid())\(UInt32.random(in: 0 ... .max))" }
         for name in names { _ = shell("ip netns add \(name); nsenter --net=/run/netns/\(name) ip link set lo up") }
         defer { for name in names { _ = shell("ip netns del \(name)") } }
-        let server = try NameServer(host: HostResolverFile(path: file.path), upstreamPort: UInt16(port), share: share)
+        let server = try NameServer(
+            host: HostResolverFile(path: file.path), upstreamPort: UInt16(port), forwardedQueries: queries)
         try await body(server, names[0], names[1])
         await server.shutdown()
         withExtendedLifetime(file) {}
@@ -119,13 +120,14 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
         }
     }
 
-    @Test func `one stack's unanswered queries leave another stack its share`() async throws {
+    @Test(arguments: [(nil, nil), ("shop", "shop"), ("shop", "blog")] as [(String?, String?)])
+    func `one container's unanswered queries leave another its share`(one: String?, other: String?) async throws {
         let upstream = try await Upstream()
         let file = try TemporaryResolverFile("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
-        try await withContainers(file, port: upstream.port, share: 1) { server, first, second in
-            var (shop, blog) = (ResolverScope(networks: []), ResolverScope(networks: []))
-            (shop.stack, blog.stack) = ("shop", "blog")
-            try await server.attach([first: shop, second: blog], upstreams: [:])
+        try await withContainers(file, port: upstream.port, queries: 2) { server, first, second in
+            var (flooding, quiet) = (ResolverScope(networks: []), ResolverScope(networks: []))
+            (flooding.stack, quiet.stack) = (one, other)
+            try await server.attach([first: flooding, second: quiet], upstreams: [:])
             _ = dig(first, "+time=1 silent.test")
             #expect(dig(first, "absent.test").contains("REFUSED"))
             #expect(dig(second, "+short a.test") == "192.0.2.1")
