@@ -332,6 +332,8 @@ package struct LogOptions: Sendable, Equatable {
     package var tail: Int?
     /// Applies to ``TaskLogs`` only. With it, `tail` counts matches.
     package var search: LogSearch?
+    /// Applies to ``TaskLogs`` only. The log is read as if it ended here.
+    package var end: LogPosition?
 
     package init() {}
 }
@@ -360,6 +362,8 @@ package struct LogPiece: Sendable, Equatable {
     package var hasGap: Bool
     /// A search for the last matches is still moving backwards. Continue from `position` with this tail.
     package var tailLeft: Int?
+    /// Where the log ended when this piece was read, if the piece does not reach that far.
+    package var end: LogPosition?
 
     package init(
         lines: [LogLine] = [], position: LogPosition, isOver: Bool = false, hasMore: Bool = false, hasGap: Bool = false
@@ -402,6 +406,13 @@ package struct ExecRequest: Sendable, Equatable {
     package var detachKeys: [UInt8] = []
 
     package init(command: [String]) { self.command = command }
+
+    /// An estimate of its memory.
+    package var byteCount: Int {
+        (command + environment + [user ?? "", workingDirectory ?? ""]).reduce(detachKeys.count) {
+            $0 + $1.utf8.count + MemoryLayout<String>.size
+        }
+    }
 }
 
 /// How a created exec is started.

@@ -23,6 +23,7 @@ package enum LogCallCodec {
             writer.position(want.position)
             try writer.optional(want.tail) { writer, tail throws(SwarmError) in writer.count(tail) }
         }
+        try writer.ends(ask.wants.map(\.end))
         return writer.bytes
     }
 
@@ -36,11 +37,12 @@ package enum LogCallCodec {
         options.until = try reader.optional { reader throws(SwarmError) in Timestamp(nanoseconds: try reader.signed()) }
         let patience = Duration.nanoseconds(try reader.signed())
         let bytesMax = try reader.size()
-        let wants = try reader.list(each: 12, max: LogAsk.wantsMax) { reader throws(SwarmError) in
+        var wants = try reader.list(each: 12, max: LogAsk.wantsMax) { reader throws(SwarmError) in
             LogAsk.Want(
                 task: try reader.text(), container: try reader.text(), position: try reader.position(),
                 tail: try reader.optional { reader throws(SwarmError) in try reader.size() })
         }
+        for (index, end) in try reader.ends(count: wants.count).enumerated() { wants[index].end = end }
         // A newer release may append fields.
         return LogAsk(wants, options, patience: patience, bytesMax: bytesMax)
     }
@@ -49,7 +51,8 @@ package enum LogCallCodec {
         var writer = WireWriter()
         writer.byte(version)
         writer.flag(answer.isComplete)
-        try writer.list(answer.outcomes.sorted { $0.key < $1.key }) { writer, entry throws(SwarmError) in
+        let entries = answer.outcomes.sorted { $0.key < $1.key }
+        try writer.list(entries) { writer, entry throws(SwarmError) in
             writer.count(entry.key)
             switch entry.value {
             case .piece(let piece):
@@ -61,6 +64,7 @@ package enum LogCallCodec {
                 writer.text(reason)
             }
         }
+        try writer.ends(entries.map { if case .piece(let piece) = $1 { piece.end } else { nil } })
         return writer.bytes
     }
 
@@ -78,8 +82,12 @@ package enum LogCallCodec {
             case let other: throw reader.damaged("outcome \(other) is not known")
             }
         }
-        // A newer release may append fields.
         for (index, outcome) in entries { answer.outcomes[index] = outcome }
+        for case ((let index, .piece(var piece)), let end) in zip(entries, try reader.ends(count: entries.count)) {
+            piece.end = end
+            answer.outcomes[index] = .piece(piece)
+        }
+        // A newer release may append fields.
         return answer
     }
 }
@@ -129,6 +137,12 @@ extension WireWriter {
         count(position.offset)
     }
 
+    /// Writes a message's last field, which is left out if it would hold nothing.
+    fileprivate mutating func ends(_ ends: [LogPosition?]) throws(SwarmError) {
+        guard ends.contains(where: { $0 != nil }) else { return }
+        for end in ends { try optional(end) { writer, end throws(SwarmError) in writer.position(end) } }
+    }
+
     fileprivate mutating func piece(_ piece: LogPiece) throws(SwarmError) {
         position(piece.position)
         flag(piece.isOver)
@@ -153,6 +167,13 @@ extension WireReader {
 
     fileprivate mutating func position() throws(SwarmError) -> LogPosition {
         LogPosition(file: try signed(), offset: try size())
+    }
+
+    fileprivate mutating func ends(count: Int) throws(SwarmError) -> [LogPosition?] {
+        guard remaining > 0 else { return [] }
+        var ends: [LogPosition?] = []
+        for _ in 0..<count { ends.append(try optional { reader throws(SwarmError) in try reader.position() }) }
+        return ends
     }
 
     fileprivate mutating func piece() throws(SwarmError) -> LogPiece {

@@ -20,9 +20,14 @@ package struct LogAsk: Sendable, Equatable {
         package var position: LogPosition
         /// The last so many lines alone; nil from the position on.
         package var tail: Int?
+        /// What was written after this is not wanted.
+        package var end: LogPosition?
 
-        package init(task: ObjectID, container: String, position: LogPosition = .beginning, tail: Int? = nil) {
-            (self.task, self.container, self.position, self.tail) = (task, container, position, tail)
+        package init(
+            task: ObjectID, container: String, position: LogPosition = .beginning, tail: Int? = nil,
+            end: LogPosition? = nil
+        ) {
+            (self.task, self.container, self.position, self.tail, self.end) = (task, container, position, tail, end)
         }
     }
 
@@ -46,7 +51,7 @@ package struct LogAsk: Sendable, Equatable {
     package func options(_ want: Want) -> LogOptions {
         var options = LogOptions()
         (options.stdout, options.stderr, options.since, options.until) = (stdout, stderr, since, until)
-        options.tail = want.tail
+        (options.tail, options.end) = (want.tail, want.end)
         options.search = search
         return options
     }

@@ -59,6 +59,8 @@ package struct LogGatherer: Sendable {
         var place: LogPlace
         var position = LogPosition.beginning
         var tail: Int?
+        /// Where the log ended when it was first read, for a reader that does not follow.
+        var end: LogPosition?
         /// Whether later lines of other tasks wait for this one's.
         var isMerging: Bool
         /// The latest time among its lines so far.
@@ -145,6 +147,9 @@ package struct LogGatherer: Sendable {
     /// Bytes of text that the reader has not been given yet; bounded by the asks that were under way together.
     package var waitingBytes: Int { waiting.reduce(0) { $0 + $1.line.text.count } }
 
+    /// What the lines cost that wait for earlier ones of other tasks.
+    package var mergingBytes: Int { merger.bytes }
+
     private mutating func take(_ places: [LogPlace], isGone: Bool, _ now: Instant) {
         self.isGone = isGone
         lookAt = isFollowing ? now + Self.lookInterval : nil
@@ -191,6 +196,7 @@ package struct LogGatherer: Sendable {
             case .piece(let piece):
                 source.position = piece.position
                 source.tail = piece.tailLeft
+                if !isFollowing { source.end = source.end ?? piece.end }
                 source.isRead = !piece.hasMore
                 source.isDone = source.isDone || piece.isOver
                 // One task's lines stay in their order, though its clock be set back.
@@ -204,7 +210,8 @@ package struct LogGatherer: Sendable {
                 merger.add(lines, to: task)
                 if piece.hasGap {
                     warn(
-                        place, "lines of \(place.name) on \(place.nodeName) were rotated away before they were read: "
+                        place,
+                        "lines of \(place.name) on \(place.nodeName) were rotated away before they were read: "
                             + "its log was full (--log-opt max-size, max-file)", time)
                 }
             case .absent:
@@ -360,7 +367,7 @@ package struct LogGatherer: Sendable {
             let wants = ids.compactMap { id in
                 sources[id].map {
                     LogAsk.Want(
-                        task: id, container: $0.place.container, position: $0.position, tail: $0.tail)
+                        task: id, container: $0.place.container, position: $0.position, tail: $0.tail, end: $0.end)
                 }
             }
             let bytesMax = isReading ? min(share * wants.count, Self.readBytes) : Self.waitBytes

@@ -14,6 +14,8 @@ struct LogMerger: Sendable {
 
     var isEmpty: Bool { queues.isEmpty }
 
+    var bytes: Int { queues.values.reduce(0) { $0 + $1.bytes } }
+
     func bytes(of task: ObjectID) -> Int { queues[task]?.bytes ?? 0 }
 
     /// The times of one queue must not decrease.

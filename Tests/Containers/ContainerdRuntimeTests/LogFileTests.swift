@@ -35,6 +35,21 @@ import Testing
         return lines
     }
 
+    @Test(arguments: [nil, 80])
+    func `a reader that does not follow ends, although the log grows faster than it reads`(tail: Int?) async throws {
+        try await Self.withLog(filesMax: 20) { (log, _) async throws in
+            let wanted = (0..<100).map { "\($0) " + String(repeating: "x", count: 1000) }
+            for text in wanted { Self.append(log, text) }
+            var (options, found) = (LogOptions(), [String]())
+            options.tail = tail
+            for try await line in log.lines(options).prefix(200) {
+                found.append(String(decoding: line.text, as: UTF8.self))
+                for text in wanted.prefix(2) { Self.append(log, text) }
+            }
+            #expect(found == Array(wanted.suffix(tail ?? 100)))
+        }
+    }
+
     @Test func `lines come back in order, by stream, and from the end`() async throws {
         try await Self.withLog { (log, _) async throws in
             for number in 0..<10 { Self.append(log, "line \(number)", number % 2 == 0 ? .stdout : .stderr) }

@@ -45,6 +45,36 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `pieces stop where the log ended at the first, while it grows and rotates`(searches: Bool) async throws {
+        try await LogFileTests.withLog(filesMax: 20) { (log, _) async throws in
+            let wanted = (0..<100).map { "\($0) " + String(repeating: "x", count: 1000) }
+            for text in wanted { LogFileTests.append(log, text) }
+            var (options, found) = (LogOptions(), [String]())
+            options.search = searches ? try LogSearch("x", ignoresCase: false) : nil
+            var piece = LogPiece(position: .beginning, hasMore: true)
+            while piece.hasMore, found.count < 200 {
+                piece = log.piece(options, from: piece.position, bytesMax: 5000)
+                options.end = options.end ?? piece.end
+                found += Self.texts(piece)
+                for text in wanted.prefix(10) { LogFileTests.append(log, text) }
+            }
+            #expect(found == wanted && piece.isOver)
+        }
+    }
+
+    @Test func `a reader whose end was rotated away is told so, and gets nothing newer`() async throws {
+        try await LogFileTests.withLog(filesMax: 1) { (log, _) async throws in
+            for text in ["a", "b"] { LogFileTests.append(log, text) }
+            var options = LogOptions()
+            let first = log.piece(options, from: .beginning, bytesMax: 1)
+            options.end = first.end
+            for _ in 0..<100 { LogFileTests.append(log, String(repeating: "x", count: 1000)) }
+            let rest = log.piece(options, from: first.position, bytesMax: 5000)
+            #expect(rest.lines.isEmpty && rest.hasGap && rest.isOver)
+        }
+    }
+
     @Test func `a position means the same to another process, and after a rotation`() async throws {
         try await LogFileTests.withLog { (log, base) async throws in
             for number in 0..<10 { LogFileTests.append(log, "\(number)") }

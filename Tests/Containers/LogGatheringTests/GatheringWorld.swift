@@ -131,10 +131,11 @@ struct GatheringWorld {
                 answer.isComplete = false
                 break
             }
-            guard !absent.contains(want.task), let log = logs[want.task] else {
+            guard !absent.contains(want.task), let whole = logs[want.task] else {
                 answer.outcomes[index] = .absent
                 continue
             }
+            let log = whole.prefix(want.end?.offset ?? .max)
             var start = want.position.offset
             if let tail = want.tail { start = max(0, log.count - tail) }
             var piece = LogPiece(position: LogPosition(file: 1, offset: start))
@@ -144,6 +145,7 @@ struct GatheringWorld {
                 left -= line.text.count + LogLine.overheadBytes
             }
             piece.hasMore = piece.position.offset < log.count
+            if piece.hasMore { piece.end = LogPosition(file: 1, offset: log.count) }
             piece.isOver = !piece.hasMore && ended.contains(want.task)
             if !piece.lines.isEmpty || piece.isOver || piece.position.offset != want.position.offset {
                 answer.outcomes[index] = .piece(piece)

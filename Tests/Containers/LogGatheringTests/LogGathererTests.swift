@@ -62,6 +62,21 @@ import Testing
         #expect(world.written.first?.hasPrefix("0 ") == true && world.written.last?.hasPrefix("499 ") == true)
     }
 
+    @Test func `a slow reader that does not follow gets no line that was written meanwhile`() {
+        var world = GatheringWorld()
+        world.isReaderSlow = true
+        let wanted = (0..<500).map { "\($0) " + String(repeating: "y", count: 3000) }
+        world.add("t", on: "n", wanted)
+        world.look()
+        world.settle()
+        while world.untaken > 0, world.lines.count < 1000 {
+            for text in wanted.prefix(100) { world.write("t", text) }
+            world.take()
+            world.settle()
+        }
+        #expect(world.isFinished && world.written == wanted)
+    }
+
     @Test func `tail counts for each task, and not for those that come later`() {
         var world = GatheringWorld(follow: true) { $0.tail = 2 }
         world.add("a", on: "n", ["a0", "a1", "a2"])

@@ -19,8 +19,24 @@ extension LogFile {
         let isComplete = progress().isComplete
         let all = parts(from: options.search != nil && options.tail != nil ? .beginning : position)
         defer { for part in all { close(part.descriptor) } }
+        let written = all.filter { $0.size > 0 }
+        guard let end = options.end else {
+            var piece = self.piece(of: written, options, from: position, bytesMax, searchTime, isComplete: isComplete)
+            if piece.hasMore { piece.end = written.last.map { LogPosition(file: $0.birth, offset: $0.size) } }
+            return piece
+        }
+        let parts = LogPart.cut(written, at: end)
+        guard !parts.isEmpty else {
+            return LogPiece(position: end, isOver: true, hasGap: position != end && end.file != progress().truncated)
+        }
+        return piece(of: parts, options, from: position, bytesMax, searchTime, isComplete: true)
+    }
+
+    private func piece(
+        of parts: [LogPart], _ options: LogOptions, from position: LogPosition, _ bytesMax: Int,
+        _ searchTime: Duration, isComplete: Bool
+    ) -> LogPiece {
         let progress = self.progress()
-        let parts = all.filter { $0.size > 0 }
         if let text = options.search, let tail = options.tail {
             var search = LogFileSearch(text, options, in: parts, time: searchTime)
             return search.rewind(over: tail, from: position)

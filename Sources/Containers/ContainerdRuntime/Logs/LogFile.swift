@@ -162,18 +162,24 @@ final class LogFile: Sendable {
     struct Progress: Sendable {
         var version: Int
         var generation: Int
+        /// The size of the current file.
+        var size: Int
         var run: Int
         var hasEnded: Bool
         var isComplete: Bool
         var discarded: LogPosition?
         var truncated: Int64?
+
+        /// The container has ended, and its last bytes are on their way.
+        var isDraining: Bool { hasEnded && !isComplete }
     }
 
     func progress() -> Progress {
         state.withLock {
             Progress(
-                version: $0.version, generation: $0.files.generation, run: $0.run, hasEnded: $0.hasEnded,
-                isComplete: $0.isComplete, discarded: $0.files.discarded, truncated: $0.files.truncated)
+                version: $0.version, generation: $0.files.generation, size: $0.files.size, run: $0.run,
+                hasEnded: $0.hasEnded, isComplete: $0.isComplete, discarded: $0.files.discarded,
+                truncated: $0.files.truncated)
         }
     }
 

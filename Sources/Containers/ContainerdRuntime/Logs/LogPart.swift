@@ -9,7 +9,7 @@ struct LogPart: Sendable {
     let generation: Int
     let descriptor: Int32
     /// The size before compression, at the time when the file was opened.
-    let size: Int
+    private(set) var size: Int
     /// The time of the first record.
     let birth: Int64
     var compressed: CompressedLog?
@@ -26,6 +26,16 @@ struct LogPart: Sendable {
             bytes += more
         }
         return bytes
+    }
+
+    /// The parts as they were when the log ended at `end`, without those that are gone.
+    static func cut(_ parts: [LogPart], at end: LogPosition) -> [LogPart] {
+        guard let last = parts.firstIndex(where: { $0.birth == end.file }) else {
+            return parts.filter { $0.birth < end.file }
+        }
+        var kept = Array(parts[...last])
+        kept[last].size = min(kept[last].size, end.offset)
+        return kept
     }
 
     /// Finds the start of the last `count` lines that `options` select. The fragments of a long line count once.

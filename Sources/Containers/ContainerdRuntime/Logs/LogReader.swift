@@ -22,6 +22,8 @@ actor LogReader {
     private var parser = LogRecordParser()
     /// The run of the container that was current when reading began.
     private var run = 0
+    /// Where a reader that does not follow stops, however much is written while it reads.
+    private var last: (generation: Int, size: Int)?
 
     init(file: LogFile, options: LogOptions) { (self.file, self.options) = (file, options) }
 
@@ -41,6 +43,7 @@ actor LogReader {
             }
             if isOver { return end() }
             let progress = file.progress()
+            if last == nil, !options.follow, !progress.isDraining { last = (progress.generation, progress.size) }
             if fill() { continue }
             if try await !proceed(progress) { isOver = true }
         }
@@ -67,8 +70,10 @@ actor LogReader {
 
     private func begin() {
         isOpen = true
-        run = file.progress().run
+        let progress = file.progress()
+        run = progress.run
         parts = file.parts()
+        if !options.follow, !progress.isDraining { last = parts.last.map { ($0.generation, $0.size) } }
         if let tail = options.tail { skip(toLast: tail) }
         guard options.follow, let until = options.until else { return }
         let file = self.file
@@ -82,13 +87,13 @@ actor LogReader {
     /// What to do at the end of a part that held nothing more after `progress` was taken.
     /// - Returns: whether there may be more.
     private func proceed(_ progress: LogFile.Progress) async throws -> Bool {
+        if let last, parts.first?.generation ?? .max >= last.generation { return false }
         if parts.count > 1 || (parts.first.map { $0.generation < progress.generation } ?? false) {
             advance()
             return true
         }
         if progress.isComplete || progress.run != run { return false }
-        // The last bytes of a container that has ended are on their way.
-        guard options.follow || progress.hasEnded else { return false }
+        guard options.follow || progress.isDraining else { return false }
         if let until = options.until, Timestamp(nanoseconds: ImageService.wallClock()) > until { return false }
         await file.wait(after: progress.version)
         try Task.checkCancellation()
@@ -111,7 +116,12 @@ actor LogReader {
             pending.removeSubrange(..<position)
             position = 0
         }
-        let bytes = parts[0].read(at: offset, count: LogPart.chunkBytes)
+        var count = LogPart.chunkBytes
+        if let last, parts[0].generation >= last.generation {
+            count = parts[0].generation == last.generation ? min(count, last.size - offset) : 0
+        }
+        guard count > 0 else { return false }
+        let bytes = parts[0].read(at: offset, count: count)
         guard !bytes.isEmpty else { return false }
         pending += bytes
         offset += bytes.count
