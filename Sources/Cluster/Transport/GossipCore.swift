@@ -132,8 +132,9 @@ final class GossipCore {
     }
 
     private func accept(_ channel: any Channel) throws {
+        let accepted = streams.values.filter { !$0.isOpenedHere }.map(\.host)
         guard let contexts, !isShutDown,
-            streams.values.count(where: { !$0.isOpenedHere }) < GossipTransport.streamsMax
+            StrangerLimit.admits(channel.remoteAddress?.host, among: accepted, limit: GossipTransport.streamsMax)
         else { throw SwarmError(.resourceExhausted, "too many streams") }
         counters.count { $0.streamsAccepted += 1 }
         try add(GossipStream(core: self, purpose: .accepted), to: channel) {

@@ -99,9 +99,9 @@ final class TransportCore {
     }
 
     private func accept(_ channel: any Channel) throws {
-        let strangers = connections.values.count { $0.stage != .ready }
+        let strangers = connections.values.filter { $0.stage != .ready }.map(\.host)
         guard let contexts, !isShutDown, connections.count < configuration.connectionsMax,
-            strangers < configuration.strangersMax
+            StrangerLimit.admits(channel.remoteAddress?.host, among: strangers, limit: configuration.strangersMax)
         else {
             if limiter.admits("full") {
                 logger.warning(

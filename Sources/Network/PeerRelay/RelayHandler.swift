@@ -1,3 +1,4 @@
+import HostSystem
 import NIOCore
 import NIOTLS
 import SwarmCore
@@ -34,6 +35,10 @@ final class RelayHandler: ChannelDuplexHandler {
     private var isClosing: Bool = false
     private var hasInputEnded: Bool = false
     private var output: Output = .open
+    /// After each such amount, a connection tries to get large reads.
+    private static let busyBytes = 1 << 20
+    private var receivedBytes = 0
+    private var largeReads: AsyncPool.Place?
 
     init(isLink: Bool) { self.isLink = isLink }
 
@@ -88,7 +93,7 @@ final class RelayHandler: ChannelDuplexHandler {
 
     /// This also comes for a channel that never became active.
     func handlerRemoved(context: ChannelHandlerContext) {
-        (self.context, isClosed) = (nil, true)
+        (self.context, isClosed, largeReads) = (nil, true, nil)
         // NIO reports the second half-close only as the end of the channel.
         if !isLink, failure == nil, output == .ended { hasInputEnded = true }
         onEvent?()
@@ -98,6 +103,10 @@ final class RelayHandler: ChannelDuplexHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isClosing, !hasInputEnded else { return }
         let bytes: ByteBuffer = unwrapInboundIn(data)
+        receivedBytes += bytes.readableBytes
+        if receivedBytes >= Self.busyBytes {
+            (receivedBytes, largeReads) = (0, largeReads ?? SocketSettings.enlargeReads(of: context.channel))
+        }
         if inbox.readableBytes == 0 { inbox = bytes } else { inbox.writeImmutableBuffer(bytes) }
         forward()
         onEvent?()

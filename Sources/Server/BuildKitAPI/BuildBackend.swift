@@ -14,6 +14,8 @@ package protocol BuildBackend: Sendable {
     func build(
         _ order: Result<BuildOrder, SwarmError>, report: @escaping @Sendable (BuildProgress) async throws -> Void
     ) async throws -> BuiltImage
+    /// Throws and records what `POST /build` answers a caller who lacks its right.
+    func refuseBuild() async throws
     /// `POST /build/prune`. Returns the caches that are gone.
     func prune(_ query: ClassicQuery) async throws -> [BuildCache]
     /// The caches of `GET /system/df`.

@@ -56,6 +56,12 @@ extension EngineRoutes {
         exec.privileged = asked.Privileged ?? false
         exec.consoleSize = try Self.size(asked.ConsoleSize)
         exec.detachKeys = try Self.detachKeys(asked.DetachKeys, "escape")
+        guard exec.byteCount <= Self.execBytesMax else {
+            throw SwarmError(
+                .invalidArgument,
+                "the command and its environment exceed the limit of \(Self.execBytesMax >> 20) MiB. "
+                    + "Send large data on standard input")
+        }
         guard container.state != .paused else {
             // Unlike its other refusals, Docker's has the client's own word for the container.
             throw SwarmError(
@@ -72,9 +78,15 @@ extension EngineRoutes {
         try await HostAccess.check(entering: container, request, node.volumes)
     }
 
+    /// What Linux takes with the usual limit on the stack.
+    private static let execBytesMax = 2 << 20
+    /// The node keeps its latest events.
+    private static let shownBytesMax = 16 << 10
+
     /// A command as Docker's events have it: the program, a space, its arguments.
     static func shown(_ command: [String]) -> String {
-        "\(command.first ?? "") " + command.dropFirst().joined(separator: " ")
+        let text = "\(command.first ?? "") " + command.dropFirst().joined(separator: " ")
+        return String(decoding: text.utf8.prefix(shownBytesMax), as: UTF8.self)
     }
 
     private static func size(_ pair: [Int]?) throws -> ConsoleSize? {

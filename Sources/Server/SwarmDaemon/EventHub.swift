@@ -1,3 +1,4 @@
+import HostSystem
 import NIOCore
 import Store
 import SwarmCore
@@ -47,15 +48,26 @@ final class EventHub: Sendable {
     private struct Listener: Sendable {
         /// The last event before it came: it is told of later ones.
         var after: Int
-        var continuation: AsyncStream<[SwarmEvent]>.Continuation
+        var backlog: EventBacklog
 
-        /// - Parameter events: those of the news, for all listeners that were there before the first of them.
-        func hear(_ news: [Numbered], _ events: [SwarmEvent]) {
+        /// - Parameter batch: the events of the news, for all listeners that were there before the first of them.
+        func hear(_ news: [Numbered], _ batch: EventBacklog.Batch) {
             let isAllNew = news.first.map { $0.number > after } ?? false
-            let heard = isAllNew ? events : news.filter { $0.number > after }.map(\.event)
-            guard !heard.isEmpty else { return }
-            if case .dropped = continuation.yield(heard) { continuation.finish() }
+            let heard = isAllNew ? batch : EventBacklog.Batch(news.filter { $0.number > after }.map(\.event))
+            if !heard.events.isEmpty { backlog.add(heard) }
         }
+    }
+    /// Removes its listener when nobody has the stream any more.
+    private final class Subscription: Sendable {
+        let backlog: EventBacklog
+        private let audience: Audience
+        private let key: Int
+
+        init(_ backlog: EventBacklog, _ audience: Audience, key: Int) {
+            (self.backlog, self.audience, self.key) = (backlog, audience, key)
+        }
+
+        deinit { audience.state.withLock { $0.listeners[key] = nil } }
     }
     private struct State {
         var history = CircularBuffer<News>(initialCapacity: EventHub.historyMax)
@@ -79,14 +91,18 @@ final class EventHub: Sendable {
                 return (state.news, Array(state.listeners.values))
             }
             guard !news.isEmpty else { return }
-            let events = news.map(\.event)
+            let batch = EventBacklog.Batch(news.map(\.event))
             for (index, listener) in listeners.enumerated() {
                 if index > 0, index % EventHub.lotMax == 0 { try? await Task.sleep(for: EventHub.lotPause) }
-                listener.hear(news, events)
+                listener.hear(news, batch)
             }
         }
     }
     private let audience = Audience()
+    private let leftovers = AsyncPool(
+        PoolLimits(
+            "events of listeners that were cut off", unit: .bytes, places: EventBacklog.bytesMax,
+            share: EventBacklog.bytesMax, reserved: 0, hold: nil))
     private let observer = Mutex<(@Sendable (SwarmEvent) -> Void)?>(nil)
     private let bell: AsyncStream<Void>.Continuation
 
@@ -121,26 +137,22 @@ final class EventHub: Sendable {
             return []
         }
         guard let missed else { return }
-        // Outside the lock, which the end of a stream takes.
-        for listener in missed { listener.continuation.finish() }
+        for listener in missed { listener.backlog.cutOff() }
         bell.yield()
     }
 
     func events(since: Timestamp?) -> AsyncStream<[SwarmEvent]> {
-        let (stream, continuation) = AsyncStream.makeStream(
-            of: [SwarmEvent].self, bufferingPolicy: .bufferingOldest(Self.backlogMax))
+        let backlog = EventBacklog(leftovers: leftovers)
         let key = audience.state.withLock { state in
             if let since {
                 let missed = state.history.filter { $0.time >= since }.compactMap(\.event)
-                if !missed.isEmpty { continuation.yield(missed) }
+                if !missed.isEmpty { backlog.add(EventBacklog.Batch(missed)) }
             }
             state.next += 1
-            state.listeners[state.next] = Listener(after: state.published, continuation: continuation)
+            state.listeners[state.next] = Listener(after: state.published, backlog: backlog)
             return state.next
         }
-        continuation.onTermination = { [weak audience] _ in
-            audience?.state.withLock { $0.listeners[key] = nil }
-        }
-        return stream
+        let subscription = Subscription(backlog, audience, key: key)
+        return AsyncStream { await subscription.backlog.next() }
     }
 }

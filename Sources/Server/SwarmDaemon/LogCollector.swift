@@ -1,4 +1,6 @@
+import EngineHTTP
 import LogGathering
+import Ports
 import SwarmCore
 import SwarmModel
 import Synchronization
@@ -29,6 +31,7 @@ struct LogCollector: Sendable {
             mailbox.finish()
         }
         var gatherer = machine
+        let claim = CallerMemory.current.makeClaim()
         look.ask()
         for await signal in signals {
             var events: [LogGatherer.Event] = []
@@ -44,6 +47,7 @@ struct LogCollector: Sendable {
             while !events.isEmpty {
                 let effects = gatherer.receive(
                     events.removeFirst(), at: SystemClock.now(), time: SystemClock.timestamp())
+                try claim.resize(to: Self.heldBytes(of: gatherer, effects))
                 for effect in effects {
                     guard case .ask(let number, let node, let question) = effect else { continue }
                     let ask = self.ask
@@ -70,6 +74,16 @@ struct LogCollector: Sendable {
                 if !Task.isCancelled { mailbox.yield(.deadline) }
             }
         }
+    }
+
+    /// What a reader that stops now would leave in memory, beyond what every connection may.
+    private static func heldBytes(of gatherer: LogGatherer, _ effects: [LogGatherer.Effect]) -> Int {
+        var bytes = gatherer.mergingBytes
+        for case .deliver(let lines) in effects {
+            bytes += lines.reduce(0) { $0 + $1.line.text.count + LogLine.overheadBytes }
+        }
+        // A line costs about twice its text.
+        return 2 * bytes - LogGatherer.readBytes
     }
 }
 

@@ -165,6 +165,7 @@ package struct Router: Sendable {
     private func dispatch(
         _ head: HTTPRequestHead, _ body: RequestBody, _ identity: Principal.Identity, _ matched: inout Declaration?
     ) async -> Response {
+        guard !HeadLimit.hasTooManyParts(head.uri) else { return HeadLimit.refusal }
         let (path, query) = Self.split(head.uri)
         var segments = path.split(separator: "/", omittingEmptySubsequences: true)
         var version: APIVersion?

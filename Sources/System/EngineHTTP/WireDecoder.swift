@@ -26,7 +26,8 @@ final class WireDecoder: ByteToMessageDecoder {
 
     private static var limits: NIOHTTPDecoderLimitConfiguration {
         var limits = NIOHTTPDecoderLimitConfiguration()
-        limits.maxHeaderListSize = 192 << 10
+        (limits.maxHeaderListSize, limits.maxHeaderFieldSize) = (HeadLimit.bytes, HeadLimit.bytes)
+        limits.maxHeaderFieldCount = HeadLimit.headers
         return limits
     }
 

@@ -48,7 +48,8 @@ final class WireHandler: ChannelDuplexHandler {
     private var heldEOF = false
     private var heldRead = false
     private var isFlooded = false
-    private var hasLargeHead = false
+    /// The size with which this connection is among the ``LargeHeads``, or 0.
+    private var largeHeadBytes = 0
     private var headTimeout: Scheduled<Void>?
 
     init(
@@ -111,14 +112,14 @@ final class WireHandler: ChannelDuplexHandler {
 
     private func received(headBytes: Int, _ context: ChannelHandlerContext) {
         client.didReceive()
-        guard headBytes > LargeHeads.minimumBytes, !hasLargeHead, context.channel.isActive else { return }
-        hasLargeHead = true
-        largeHeads.add(context.channel)
+        guard headBytes > max(LargeHeads.minimumBytes, largeHeadBytes), context.channel.isActive else { return }
+        largeHeadBytes = headBytes
+        largeHeads.update(context.channel, bytes: headBytes)
     }
 
     private func forgetLargeHead(_ context: ChannelHandlerContext) {
-        if hasLargeHead { largeHeads.remove(context.channel) }
-        hasLargeHead = false
+        if largeHeadBytes > 0 { largeHeads.remove(context.channel) }
+        largeHeadBytes = 0
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -150,10 +151,13 @@ final class WireHandler: ChannelDuplexHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if closing { return }
         if error is HTTPParserError, unanswered == 0, !hijacked {
-            let text = ByteBuffer(string: "400 Bad Request")
+            var text = ByteBuffer(string: "400 Bad Request")
+            var response = Response(.badRequest, headers: ["Content-Type": "text/plain; charset=utf-8"])
+            if error as? HTTPParserError == .headerOverflow, case .bytes(let reason) = HeadLimit.refusal.body {
+                (response, text) = (HeadLimit.refusal, reason)
+            }
             let head = ResponseHead(
-                status: .badRequest, headers: ["Content-Type": "text/plain; charset=utf-8"],
-                framing: .length(text.readableBytes), close: true)
+                status: response.status, headers: response.headers, framing: .length(text.readableBytes), close: true)
             var buffer = context.channel.allocator.buffer(capacity: 256)
             encoder.encode(head, date: HTTPDate.now(), into: &buffer)
             buffer.writeImmutableBuffer(text)

@@ -70,6 +70,17 @@ import Testing
         #expect(try LogSearchCodec.decodeAnswer(LogSearchCodec.encode(answer)) == answer)
     }
 
+    @Test func `the end of a log travels both ways`() throws {
+        let end = LogPosition(file: 5, offset: 7)
+        let wants = [LogAsk.Want(task: "a", container: "a"), LogAsk.Want(task: "b", container: "b", end: end)]
+        let ask = LogAsk(wants, LogOptions(), patience: .zero, bytesMax: 1)
+        var piece = LogPiece(position: .beginning, hasMore: true)
+        piece.end = end
+        let answer = LogAnswer(outcomes: [0: .absent, 3: .piece(piece)])
+        #expect(try LogCallCodec.decodeAsk(LogCallCodec.encode(ask)) == ask)
+        #expect(try LogSearchCodec.decodeAnswer(LogSearchCodec.encode(answer)) == answer)
+    }
+
     /// Whatever a hostile node sends is read or refused.
     @Test(arguments: 1...25 as ClosedRange<UInt64>) func `damaged bytes are refused in words or read, never a trap`(
         seed: UInt64

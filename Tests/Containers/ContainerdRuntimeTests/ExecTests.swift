@@ -220,6 +220,15 @@ extension ContainerdRuntimeService {
         #expect(table["e7"] == nil)
     }
 
+    @Test func `large execs of all containers are bounded together, except for those that run`() {
+        var table = ExecTable()
+        let request = ExecRequest(command: [String(repeating: "x", count: ExecTable.largeBytesMax / 4 - 100)])
+        for number in 0..<6 {
+            table.add(ExecInfo(id: "e\(number)", containerID: "c\(number)", request: request, isRunning: number == 0))
+        }
+        #expect((0..<6).filter { table["e\($0)"] != nil } == [0, 3, 4, 5])
+    }
+
     @Test func `capabilities are read from the kernel's mask`() {
         #expect(BoundingSet.decode(0b101) == ["CAP_CHOWN", "CAP_DAC_READ_SEARCH"])
         #expect(BoundingSet.decode(0) == [])

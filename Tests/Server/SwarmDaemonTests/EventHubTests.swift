@@ -56,4 +56,21 @@ import Testing
         for await events in idle { told += events.map(\.actorID) }
         #expect(told == (1...EventHub.backlogMax).map(String.init))
     }
+
+    @Test func `listeners that were cut off keep a bounded size of events together`() async {
+        let hub = EventHub()
+        var (reader, idle) = (hub.events(since: nil).makeAsyncIterator(), [AsyncStream<[SwarmEvent]>]())
+        var large = event(1)
+        large.attributes = ["label": String(repeating: "x", count: EventBacklog.bytesMax / 4)]
+        for _ in 0..<3 {
+            idle.append(hub.events(since: nil))
+            for _ in 0..<6 {
+                hub.publish(large)
+                #expect(await reader.next()?.count == 1)
+            }
+        }
+        var counts: [Int] = []
+        for stream in idle { counts.append(await stream.reduce(0) { $0 + $1.count }) }
+        #expect(counts == [4, 0, 0])
+    }
 }

@@ -80,6 +80,26 @@ import Testing
         large.close()
     }
 
+    @Test func `what a stream holds grows and shrinks within its caller's share`() throws {
+        var own = Optional(CallerMemory(pool: budget.held, owner: shop).makeClaim())
+        try own?.resize(to: 60 << 20)
+        #expect(throws: SwarmError.self) { try own?.resize(to: 65 << 20) }
+        #expect(budget.held.used == 60 << 20)
+        try CallerMemory(pool: budget.held, owner: blog).makeClaim().resize(to: 64 << 20)
+        try own?.resize(to: 1 << 20)
+        #expect(budget.held.used == 1 << 20)
+        own = nil
+        #expect(budget.held.used == 0)
+    }
+
+    @Test func `a URL of countless parameters is refused before it is taken apart`() async {
+        let router = Router(versions: APIVersion(1, 0)...APIVersion(1, 1))
+        for (part, status) in [("a&", 431), ("%41", 404)] as [(String, UInt)] {
+            let request = head("/absent?" + String(repeating: part, count: 20_000))
+            #expect(await router.respond(to: request, body: RequestBody { nil }, from: .daemon).status.code == status)
+        }
+    }
+
     @Test func `unread responses are limited for each stack`() throws {
         let (own, other) = (try client(shop), try client(blog))
         let places: [AsyncPool.Place?] = try (0..<32).map { _ in try own.willSend(1 << 20) }

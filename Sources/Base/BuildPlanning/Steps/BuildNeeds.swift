@@ -7,12 +7,22 @@ package struct BuildNeeds: Sendable, Equatable {
     package private(set) var secrets: Set<String> = []
     /// The IDs of ssh agents.
     package private(set) var agents: Set<String> = []
+    /// What `ADD` fetches, which the client's policy has to allow.
+    package private(set) var downloads: [String] = []
+    package private(set) var repositories: [GitSource] = []
 
     package init(_ steps: BuildSteps) {
         for step in steps.stages.flatMap(\.steps) {
             switch step.action {
             case .copy(let copy) where copy.from == nil:
-                for case .files(let path, let only) in copy.items { add(path + (only ?? "")) }
+                for item in copy.items {
+                    switch item {
+                    case .files(let path, let only): add(path + (only ?? ""))
+                    case .download(let url, _): downloads.append(url)
+                    case .repository(let source): repositories.append(source)
+                    case .document: break
+                    }
+                }
             case .run(let run):
                 for mount in run.mounts {
                     if mount.kind == .bind, mount.from == nil { add(mount.source) }

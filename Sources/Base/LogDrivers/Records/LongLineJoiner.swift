@@ -9,7 +9,7 @@ package struct LongLineJoiner<Source: Hashable & Sendable>: Sendable {
 
     private let bytesMax: Int
     private var unfinished: [Key: LogLine] = [:]
-    private var heldBytes = 0
+    package private(set) var heldBytes = 0
 
     /// Once `bytesMax` bytes are held for all sources together, a line is returned in parts.
     package init(bytesMax: Int = 16 << 20) { self.bytesMax = bytesMax }

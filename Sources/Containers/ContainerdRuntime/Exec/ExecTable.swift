@@ -19,10 +19,15 @@ struct ExecTable: Sendable {
 
     /// Execs of one container that are remembered, ended ones that nobody asked about included.
     static let perContainerMax = 256
+    /// Requests above `largeBytes` may take `largeBytesMax` together, in all containers.
+    static let largeBytes = 4 << 10
+    static let largeBytesMax = 32 << 20
 
     private var entries: [String: Entry] = [:]
     /// The keys of `entries` by container, so that no operation depends on the number of other containers.
     private var byContainer: [String: Set<String>] = [:]
+    /// The execs with large requests, oldest first.
+    private var large: [(id: String, bytes: Int)] = []
     private var next = 0
 
     subscript(id: String) -> Entry? {
@@ -55,6 +60,20 @@ struct ExecTable: Sendable {
         }
         next += 1
         self[info.id] = Entry(info: info, number: next)
+        if info.request.byteCount > Self.largeBytes { addLarge(info) }
+    }
+
+    /// Forgets the oldest large execs that are not running, until this one fits.
+    private mutating func addLarge(_ info: ExecInfo) {
+        var excess = large.reduce(info.request.byteCount - Self.largeBytesMax) {
+            $0 + (entries[$1.id] == nil ? 0 : $1.bytes)
+        }
+        for (id, bytes) in large where excess > 0 {
+            guard let entry = entries[id], !entry.info.isRunning, entry.session == nil else { continue }
+            self[id] = nil
+            excess -= bytes
+        }
+        large = large.filter { entries[$0.id] != nil } + [(info.id, info.request.byteCount)]
     }
 
     /// Forgets a container's execs.

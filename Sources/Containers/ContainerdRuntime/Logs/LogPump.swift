@@ -180,8 +180,10 @@ package final class LogPump: @unchecked Sendable {
     private func move(from source: OutputSource, _ state: State) -> Int? {
         let count = source.read(into: &buffer)
         guard let count, count > 0 else { return count }
-        for tap in state.taps[source.containerID] ?? [] {
-            tap.put(source.pipe.settings.stream, Array(buffer.prefix(count)))
+        if let taps = state.taps[source.containerID] {
+            // All clients share one copy.
+            let bytes = Array(buffer.prefix(count))
+            for tap in taps { tap.put(source.pipe.settings.stream, bytes) }
         }
         source.write(buffer.prefix(count))
         return count

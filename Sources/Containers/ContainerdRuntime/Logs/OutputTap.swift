@@ -11,6 +11,8 @@ final class OutputTap: Sendable {
     static let bytesMax = 1 << 20
     /// The limit after the container's exit. It adds room for the container's and the shim's pipes.
     static let bytesAfterExitMax = 4 << 20
+    /// What a chunk costs beyond its bytes, which matters for a container that writes one byte at a time.
+    private static let overheadBytes = 64
 
     private struct State {
         var chunks: Deque<(LogLine.Stream, [UInt8])> = []
@@ -32,7 +34,7 @@ final class OutputTap: Sendable {
         wake { state in
             guard !state.hasEnded else { return }
             state.chunks.append((stream, bytes))
-            state.bytes += bytes.count
+            state.bytes += bytes.count + Self.overheadBytes
         }
     }
 
@@ -44,7 +46,7 @@ final class OutputTap: Sendable {
         while true {
             let (chunk, isOver) = state.withLock { state -> ((LogLine.Stream, [UInt8])?, Bool) in
                 guard let chunk = state.chunks.popFirst() else { return (nil, state.hasEnded) }
-                state.bytes -= chunk.1.count
+                state.bytes -= chunk.1.count + Self.overheadBytes
                 return (chunk, false)
             }
             if let chunk { return chunk }

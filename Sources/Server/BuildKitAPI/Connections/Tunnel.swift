@@ -14,12 +14,13 @@ struct Tunnel: Sendable {
     static let pingInterval: Duration = .seconds(60)
 
     private let descriptor: Int32
+    private let memory: CallerMemory
     private let closing: AsyncStream<Void>.Continuation
 
     /// Returns when either side has ended. `use` must call ``connect(facingClient:_:)`` once, before all else.
     static func run(
         from input: some AsyncSequence<ByteBuffer, any Error> & Sendable, to output: BodyWriter,
-        _ use: @escaping @Sendable (Tunnel) async throws -> Void
+        within memory: CallerMemory, _ use: @escaping @Sendable (Tunnel) async throws -> Void
     ) async throws {
         var ends: [Int32] = [-1, -1]
         guard unsafe socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
@@ -36,7 +37,7 @@ struct Tunnel: Sendable {
             throw error
         }
         let (closed, closing) = AsyncStream<Void>.makeStream()
-        let tunnel = Tunnel(descriptor: ends[1], closing: closing)
+        let tunnel = Tunnel(descriptor: ends[1], memory: memory, closing: closing)
         // NIO stops the process if a cancelled server drops a stream that is still open. So the channel closes first.
         let user = Task {
             defer { outer.channel.close(promise: nil) }
@@ -60,7 +61,13 @@ struct Tunnel: Sendable {
     ) async throws -> Pipeline {
         try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup).withConnectedSocket(descriptor) {
             channel in
-            let pipeline = PingLimiter.install(on: channel, facingClient: facingClient).flatMap { configure(channel) }
+            let pipeline = PingLimiter.install(on: channel, facingClient: facingClient).flatMapThrowing {
+                // HTTP/2's flow control holds back only data. A peer that reads nothing could pile up all other frames.
+                let limits: [any ChannelHandler] = [
+                    BackPressureHandler(), StreamMeter(memory, facingClient: facingClient),
+                ]
+                try channel.pipeline.syncOperations.addHandlers(limits, position: .first)
+            }.flatMap { configure(channel) }
             channel.closeFuture.whenComplete { _ in withExtendedLifetime(pipeline) { closing.finish() } }
             return pipeline
         }

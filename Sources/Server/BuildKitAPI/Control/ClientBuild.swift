@@ -1,4 +1,5 @@
 import BuildPlanning
+import EngineHTTP
 import GRPCCore
 import ImageBuilding
 import SwarmCore
@@ -13,6 +14,11 @@ actor ClientBuild {
     /// For the build's wait and the build. A client also keeps an idle bridge open for that long.
     private static let waitMax: Duration = .seconds(2 * Builder.maximumHours * 3600)
 
+    /// What a build costs without its messages.
+    private static let ownBytes = 8 << 10
+
+    private let claim: MemoryClaim
+    private var heldBytes = ownBytes
     private(set) var bases: BaseImages?
     /// A name of the finished image.
     private var image: String?
@@ -25,6 +31,17 @@ actor ClientBuild {
     private let watched = AsyncStream<Void>.makeStream()
     private let ended = AsyncStream<Void>.makeStream()
 
+    init(within memory: CallerMemory) throws(SwarmError) {
+        claim = memory.makeClaim()
+        try claim.resize(to: Self.ownBytes)
+    }
+
+    /// Charges a message to the caller until the build has ended.
+    func hold(_ bytes: Int) throws(SwarmError) {
+        try claim.resize(to: heldBytes + bytes)
+        heldBytes += bytes
+    }
+
     func begin(_ call: Call) throws(SwarmError) {
         guard seen.insert(call).inserted else {
             throw SolveTranslation.refusal("a second \(call) call for one build", "Build from a Dockerfile")
@@ -34,12 +51,13 @@ actor ClientBuild {
     func keep(_ call: WireFrontendCall) throws(SwarmError) {
         try SolveTranslation.check(call)
         try begin(.frontend)
+        try hold(call.heldBytes)
         frontend = call
     }
 
     func finishBridge(_ result: WireReturn) throws(SwarmError) {
         try begin(.return)
-        failure = result.hasFailure ? result.failure.message : nil
+        failure = result.hasFailure ? ControlServer.shortened(result.failure.message) : nil
         returned.continuation.finish()
     }
 
@@ -82,6 +100,8 @@ actor ClientBuild {
         let status: WireStatus = vertices.end(failure: failure, at: time)
         if status != WireStatus() { try? await watcher?.write(status) }
         (frontend, self.image) = (nil, image)
+        heldBytes = Self.ownBytes + (bases?.heldBytes ?? 0)
+        try? claim.resize(to: heldBytes)
         ended.continuation.finish()
     }
 

@@ -1,4 +1,5 @@
 import BuildPlanning
+import EngineHTTP
 import GRPCCore
 import HostSystem
 import ImageBuilding
@@ -13,7 +14,10 @@ final class ControlCalls: Sendable {
 
     let backend: any BuildBackend
     let principal: Principal
+    let memory: CallerMemory
     let sessions: Sessions
+    /// All calls of a connection get the same refusal, so that it is recorded once.
+    private let refusal = Mutex<Task<Void, any Error>?>(nil)
     private let builds: Mutex<[(reference: String, build: ClientBuild)]> = Mutex([])
     /// Compose asks for the builds of all services at once, which may be more than the node accepts from one caller.
     private let turns = AsyncPool(
@@ -21,8 +25,18 @@ final class ControlCalls: Sendable {
             "builds of this client", places: 5, share: 2, reserved: 0, queue: ControlCalls.buildsMax,
             wait: .seconds(Builder.maximumHours * 3600), hold: nil))
 
-    init(backend: any BuildBackend, principal: Principal, sessions: Sessions) {
-        (self.backend, self.principal, self.sessions) = (backend, principal, sessions)
+    init(backend: any BuildBackend, principal: Principal, memory: CallerMemory, sessions: Sessions) {
+        (self.backend, self.principal, self.memory, self.sessions) = (backend, principal, memory, sessions)
+    }
+
+    func checkRightToBuild() async throws {
+        guard !principal.has(.build) else { return }
+        let task = refusal.withLock { [backend] task in
+            let first = task ?? Task { try await backend.refuseBuild() }
+            task = first
+            return first
+        }
+        try await task.value
     }
 
     /// Without labels, buildx pushes by itself, and refuses lists of platforms and attestations.
@@ -50,9 +64,9 @@ final class ControlCalls: Sendable {
         guard (1...128).contains(reference.utf8.count) else {
             throw SwarmError(.invalidArgument, "cannot build: the reference of a build must have 1 to 128 bytes")
         }
-        return builds.withLock { builds in
+        return try builds.withLock { builds throws(SwarmError) in
             if let known = builds.first(where: { $0.reference == reference }) { return known.build }
-            let build = ClientBuild()
+            let build = try ClientBuild(within: memory)
             builds = builds.suffix(Self.buildsMax - 1) + [(reference, build)]
             return build
         }
@@ -62,6 +76,7 @@ final class ControlCalls: Sendable {
         let build: ClientBuild = try build(solve.reference)
         try await build.begin(.solve)
         do {
+            try await build.hold(solve.heldBytes)
             let solved: WireSolved = try await run(build, solve)
             let name: Substring? = solved.results["image.name"]?.prefix { $0 != "," }
             await build.end(
@@ -130,11 +145,16 @@ final class ControlCalls: Sendable {
         for (name, reference) in translation.builds {
             replacements[name] = .init(image: try await build(reference).awaitImage(), isBuilt: true)
         }
+        var policy: ClientPolicy?
+        if let id = translation.policySession {
+            policy = ClientPolicy(
+                session: try await sessions.session(id, of: principal), architecture: backend.architecture)
+        }
         let inputs = SessionInputs(
             session: try await sessions.session(id, of: principal),
             dockerfileFolder: try await folder(translation.folders.dockerfile),
             contextFolder: try await folder(translation.folders.context), upload: translation.upload,
-            bases: BaseImages(replacing: replacements))
+            bases: BaseImages(replacing: replacements), policy: policy)
         return BuildOrder(query: translation.query, inputs: inputs)
     }
 }

@@ -15,23 +15,30 @@ package struct ControlServer {
     private static let control: String = "moby.buildkit.v1.Control"
     private static let bridge: String = "moby.buildkit.v1.frontend.LLBBridge"
     private static let buildHeader: String = "buildkit-controlapi-buildid"
+    /// These keep nothing. Every other call needs the right to build, before its request is read.
+    private static let methodsForViewers: Set = ["ListWorkers", "Prune", "DiskUsage"]
 
+    private let calls: ControlCalls
     private var router = RPCRouter<Transport>()
 
     /// Returns when the client has left, and its builds have stopped.
     package static func serve(
-        _ connection: RawConnection, of principal: Principal, with backend: any BuildBackend, _ sessions: Sessions
+        _ connection: RawConnection, of principal: Principal, within memory: CallerMemory,
+        with backend: any BuildBackend, _ sessions: Sessions
     ) async throws {
-        let router = ControlServer(ControlCalls(backend: backend, principal: principal, sessions: sessions)).router
-        try await Tunnel.run(from: connection.input, to: connection.output) { tunnel in
+        let calls = ControlCalls(backend: backend, principal: principal, memory: memory, sessions: sessions)
+        let router = ControlServer(calls).router
+        try await Tunnel.run(from: connection.input, to: connection.output, within: memory) { tunnel in
             let transport = Transport(listenerFactory: TunnelListener(tunnel: tunnel), config: configuration)
             try await GRPCServer(transport: transport, router: router).serve()
         }
     }
 
+    static func message(of error: any Error) -> String { shortened((error as? APIError)?.message ?? "\(error)") }
+
     /// It has to fit into one frame of headers, where a byte may take three. No header has a space at its ends.
-    static func message(of error: any Error) -> String {
-        var bytes = Array(((error as? APIError)?.message ?? "\(error)").utf8.prefix(4000).drop { $0 == 0x20 })
+    static func shortened(_ message: String) -> String {
+        var bytes = Array(message.utf8.prefix(4000).drop { $0 == 0x20 })
         while bytes.last == 0x20 { bytes.removeLast() }
         return String(decoding: bytes, as: UTF8.self)
     }
@@ -50,6 +57,7 @@ package struct ControlServer {
     }
 
     private init(_ calls: ControlCalls) {
+        self.calls = calls
         let build: @Sendable (Metadata) throws -> ClientBuild = {
             try calls.build($0.value(Self.buildHeader))
         }
@@ -60,7 +68,7 @@ package struct ControlServer {
         }
         stream(Self.control, "Session") { (request: StreamingServerRequest<WireChunk>, writer: RPCWriter<WireChunk>) in
             try await calls.sessions.serve(
-                request.metadata.value(Sessions.header), of: calls.principal,
+                request.metadata.value(Sessions.header), of: calls.principal, within: calls.memory,
                 from: request.messages.map { ByteBuffer(bytes: $0.data) },
                 to: BodyWriter { bytes in try await writer.write(.with { $0.data = .init(bytes.readableBytesView) }) })
         }
@@ -102,9 +110,10 @@ package struct ControlServer {
         router.registerHandler(
             forMethod: MethodDescriptor(fullyQualifiedService: service, method: method),
             deserializer: ProtobufDeserializer<Input>(), serializer: ProtobufSerializer<Output>()
-        ) { request, context in
+        ) { [calls] request, context in
             StreamingServerResponse { writer in
                 do {
+                    if !Self.methodsForViewers.contains(method) { try await calls.checkRightToBuild() }
                     try await firstToEnd(
                         { try await handle(request, writer) },
                         {

@@ -4,7 +4,7 @@ import SwarmCore
 ///
 /// An unknown option is refused. Ignoring one could report success for work that was not done, as with `--check`.
 struct SolveTranslation {
-    private static let uploadPrefix: String = "http://buildkit-session"
+    static let uploadPrefix: String = "http://buildkit-session"
     private static let ownBuilder: String = "Leave it out, or use a builder of your own (docker buildx create)"
 
     /// Options that the classic API takes as they are. It warns of those without effect.
@@ -37,6 +37,8 @@ struct SolveTranslation {
     /// The sessions of the folders that are not in the build's own.
     private(set) var sessions: [String: String] = [:]
     private(set) var upload: String?
+    /// The session in which the client evaluates its policies. Nil if it has none.
+    let policySession: String?
     /// Named contexts: images, and the references of the client's other builds.
     private(set) var images: [String: String] = [:]
     private(set) var builds: [String: String] = [:]
@@ -45,12 +47,12 @@ struct SolveTranslation {
 
     init(_ solve: WireSolve, _ call: WireFrontendCall) throws(SwarmError) {
         try Self.check(call)
+        policySession = solve.sourcePolicySession.isEmpty ? nil : solve.sourcePolicySession
         if call.options["context"] != nil { folders = (nil, nil) }
-        // For an archive or a repository, buildx names a policy's session even if it has found no policy.
-        let hasPolicyFile: Bool = !solve.sourcePolicySession.isEmpty && folders.context != nil
-        guard solve.sourcePolicy.isEmpty, call.sourcePolicies.isEmpty, !hasPolicyFile else {
+        guard solve.sourcePolicy.isEmpty, call.sourcePolicies.isEmpty else {
             throw Self.refusal(
-                "--policy or Dockerfile.rego", "Use --policy disabled=true, and the swarm's image policy")
+                "a source policy in JSON (EXPERIMENTAL_BUILDKIT_SOURCE_POLICY)",
+                "Use a Dockerfile.rego, or the swarm's image policy")
         }
         for (key, value) in call.options.sorted(by: <) { try add(key, value, call.inputs) }
         let first: WireSolve.Exporter = .with {
@@ -59,6 +61,8 @@ struct SolveTranslation {
         for exporter in solve.exporters.isEmpty ? [first] : solve.exporters where !exporter.type.isEmpty {
             try add(exporter)
         }
+        var seen: Set<String> = []
+        names = names.filter { seen.insert($0).inserted }
         query += names.map { ("t", $0) }
         for (name, map) in [("buildargs", arguments), ("labels", labels)] {
             query.append((name, JSONValue.object(map.map { JSONMember($0.key, .string($0.value)) }).compact))
@@ -123,9 +127,7 @@ struct SolveTranslation {
         }
         for (key, value) in exporter.options.sorted(by: <) {
             if key == "name" {
-                for name in value.split(separator: ",").map(String.init) where !names.contains(name) {
-                    names.append(name)
-                }
+                names += value.split(separator: ",").map(String.init)
             } else if key.hasPrefix("annotation") {
                 throw Self.refusal(ofOption: "annotation")
             } else if !Self.clientsOwn.contains(key) || exporter.type == "image" && key == "push" && value != "false" {

@@ -19,6 +19,12 @@ package final class BaseImages: Sendable {
     /// The named contexts that no step has asked for.
     var unused: [String] { used.withLock { Set(replacements.keys).subtracting($0).sorted() } }
 
+    /// An estimate of its memory.
+    var heldBytes: Int {
+        let names = used.withLock { Array($0) } + replacements.flatMap { [$0.key, $0.value.image] }
+        return names.reduce(0) { $0 + $1.utf8.count + 64 }
+    }
+
     /// Nil if the name stands for itself.
     package func replacement(for name: String) -> Replacement? {
         _ = used.withLock { $0.insert(Self.key(name)) }

@@ -14,6 +14,8 @@ import Synchronization
 struct ClientSession: Sendable {
     typealias Write = @Sendable ([ContextEvent]) async throws -> Void
 
+    private static let partBytesMax = 512 << 10
+
     let client: GRPCClient<HTTP2ClientTransport.WrappedChannel>
     private let setUp: Task<Void, Never>
 
@@ -47,6 +49,12 @@ struct ClientSession: Sendable {
         try await ask("moby.filesync.v1.Auth", "Credentials", host, "its login for \(host)")
     }
 
+    /// Nil if the client evaluates no policies.
+    func decision(on question: WirePolicyQuestion) async throws(SwarmError) -> WirePolicyAnswer? {
+        let service = "moby.buildkit.v1.sourcepolicy.policysession.PolicyVerifier"
+        return try await ask(service, "CheckPolicy", with: question, "its policy's decision")
+    }
+
     /// A client without that agent answers with an error.
     func hasAgent(_ id: String) async -> Bool {
         let answer: WireEmpty? = try? await ask("moby.sshforward.v1.SSH", "CheckAgent", id, "its ssh agent")
@@ -55,7 +63,8 @@ struct ClientSession: Sendable {
 
     /// Copies from one of the client's folders. `paths` follow links; without them, all is copied.
     func copy(
-        from folder: String, paths: [String], excluding patterns: [String] = [], to write: @escaping Write
+        from folder: String, paths: [String], excluding patterns: [String] = [],
+        limits: FileTransfer.Limits = FileTransfer.Limits(), to write: @escaping Write
     ) async throws(SwarmError) {
         let metadata = Self.metadata(["dir-name": [folder], "followpaths": paths, "exclude-patterns": patterns])
         let (wanted, requests) = AsyncStream<[UInt32]>.makeStream()
@@ -68,7 +77,7 @@ struct ClientSession: Sendable {
         try await stream("moby.filesync.v1.FileSync", "DiffCopy", request, "its files") { packets in
             defer { requests.finish() }
             try await withThrowingTaskGroup(of: Void.self) { writes in
-                var transfer = FileTransfer()
+                var transfer = FileTransfer(limits)
                 for try await packet in packets where !transfer.isComplete {
                     if let files = try transfer.receive(packet) { requests.yield(files) }
                     if transfer.isComplete { requests.finish() }
@@ -98,15 +107,21 @@ struct ClientSession: Sendable {
     private func ask<Answer: Message>(
         _ service: String, _ method: String, _ name: String, _ subject: String
     ) async throws(SwarmError) -> Answer? {
+        try await ask(service, method, with: WireName.with { $0.name = name }, subject)
+    }
+
+    private func ask<Question: Message, Answer: Message>(
+        _ service: String, _ method: String, with question: Question, _ subject: String
+    ) async throws(SwarmError) -> Answer? {
         var options: CallOptions = .defaults
         // A credential helper may wait for a passphrase.
         options.timeout = Tunnel.silenceMax
         await setUp.value
         do {
             return try await client.unary(
-                request: ClientRequest(message: WireName.with { $0.name = name }),
+                request: ClientRequest(message: question),
                 descriptor: MethodDescriptor(fullyQualifiedService: service, method: method),
-                serializer: ProtobufSerializer<WireName>(), deserializer: ProtobufDeserializer<Answer>(),
+                serializer: ProtobufSerializer<Question>(), deserializer: ProtobufDeserializer<Answer>(),
                 options: options
             ) { try $0.message }
         } catch let error as RPCError where [.notFound, .unimplemented].contains(error.code) {
@@ -122,6 +137,8 @@ struct ClientSession: Sendable {
     ) async throws(SwarmError) -> Value {
         var options: CallOptions = .defaults
         options.timeout = .seconds(Builder.maximumHours * 3600)
+        // The library queues ten messages, and applies the limit of requests to them too. Clients send 32 KiB in one.
+        (options.maxRequestMessageBytes, options.maxResponseMessageBytes) = (Self.partBytesMax, Self.partBytesMax)
         await setUp.value
         do {
             return try await client.bidirectionalStreaming(

@@ -10,6 +10,11 @@ struct FileTransfer {
     /// The list is in memory until its files have arrived.
     static let nameBytesMax: Int = 64 << 20
 
+    struct Limits {
+        var entries = BuildOptions.maximumContextEntries
+        var nameBytes = FileTransfer.nameBytesMax
+    }
+
     /// The bits of Go's `FileMode`.
     private static let (folderBit, linkBit): (UInt32, UInt32) = (1 << 31, 1 << 27)
     /// Devices, pipes, sockets and unknown kinds, which an archive's reader skips too.
@@ -18,6 +23,7 @@ struct FileTransfer {
         (1 << 23, 0o4000), (1 << 22, 0o2000), (1 << 20, 0o1000),
     ]
 
+    private let limits: Limits
     private(set) var isComplete: Bool = false
     private var isListing: Bool = true
     private var listed: (entries: UInt32, nameBytes: Int, fileBytes: Int64) = (0, 0, 0)
@@ -28,6 +34,8 @@ struct FileTransfer {
     /// They are made last, when their files are complete.
     private var hardLinks: [TarEntry] = []
     private var batch: (events: [ContextEvent], bytes: Int) = ([], 0)
+
+    init(_ limits: Limits = Limits()) { self.limits = limits }
 
     /// Returns the files to ask for, once they are many or the list has ended.
     mutating func receive(_ packet: WirePacket) throws(SwarmError) -> [UInt32]? {
@@ -63,7 +71,7 @@ struct FileTransfer {
         let id: UInt32 = listed.entries
         listed.entries += 1
         listed.nameBytes += sent.path.count + sent.target.count
-        guard listed.entries <= BuildOptions.maximumContextEntries, listed.nameBytes <= Self.nameBytesMax else {
+        guard listed.entries <= limits.entries, listed.nameBytes <= limits.nameBytes else {
             throw BuildOptions.contextTooLarge
         }
         guard sent.mode & Self.specialBits == 0 else { return }

@@ -19,18 +19,26 @@ package struct SessionInputs: Sendable {
     /// Names an archive on the client's standard input.
     var upload: String?
     package var bases: BaseImages = BaseImages()
+    var policy: ClientPolicy?
 
     /// Fetches what a build needs before it can be planned. Returns warnings.
     package func prepare(_ job: BuildJob) async throws -> [String] {
         try await refuse(agents: ["default"])
-        if let dockerfileFolder { job.dockerfile = try await dockerfile(job.options.dockerfile, in: dockerfileFolder) }
+        if let remote = job.options.remote { try await policy?.check(.repository(GitSource(remote))) }
+        if let dockerfileFolder {
+            try await policy?.check(.folder(dockerfileFolder.name))
+            job.dockerfile = try await dockerfile(job.options.dockerfile, in: dockerfileFolder)
+        }
         guard let upload else { return [] }
+        try await policy?.check(.download(SolveTranslation.uploadPrefix + upload))
         return try await session.upload(upload) { try await job.receive($0) }
     }
 
     /// As in BuildKit, only the files that the steps name are fetched. Returns warnings.
     package func supply(_ needs: BuildNeeds, to job: BuildJob) async throws -> [String] {
         try await refuse(agents: needs.agents)
+        for url in needs.downloads { try await policy?.check(.download(url)) }
+        for source in needs.repositories { try await policy?.check(.repository(source)) }
         for id in needs.secrets.sorted() where job.secrets.values[id] == nil {
             if let value = try await session.secret(id) { try job.secrets.set(id, to: value) }
         }
@@ -38,6 +46,7 @@ package struct SessionInputs: Sendable {
             "the named context \($0) has no effect: no FROM or --from has that image, and a stage cannot be replaced"
         }
         guard let folder = contextFolder, needs.paths?.isEmpty != true else { return unused }
+        try await policy?.check(.folder(folder.name))
         let (rules, warnings) = try await ignoreRules(of: job.options.dockerfile, folder)
         let paths: [String] = needs.paths ?? []
         var copied = try await copy(paths, from: folder, rules, to: job)
@@ -45,6 +54,9 @@ package struct SessionInputs: Sendable {
         if !copied.links.isEmpty { copied = try await copy(copied.links + paths, from: folder, rules, to: job) }
         return unused + warnings + copied.warnings
     }
+
+    /// Throws unless the client's policies allow the image.
+    package func checkPolicy(image: String) async throws(SwarmError) { try await policy?.check(.image(image)) }
 
     /// A login without a user name is an identity token.
     package func login(for domain: String) async throws(SwarmError) -> (username: String, secret: String)? {
@@ -105,7 +117,7 @@ package struct SessionInputs: Sendable {
 
     private func read(_ names: [String], in folder: Folder) async throws -> SmallFiles {
         let files = Mutex(SmallFiles())
-        try await folder.session.copy(from: folder.name, paths: names) { events in
+        try await folder.session.copy(from: folder.name, paths: names, limits: SmallFiles.listLimits) { events in
             try files.withLock { try $0.receive(events) }
         }
         return files.withLock { $0 }

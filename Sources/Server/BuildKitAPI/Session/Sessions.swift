@@ -43,13 +43,18 @@ package final class Sessions: Sendable {
 
     /// Returns when the client ends the session.
     package func serve(
-        _ id: String, of principal: Principal, from input: some AsyncSequence<ByteBuffer, any Error> & Sendable,
-        to output: BodyWriter
+        _ id: String, of principal: Principal, within memory: CallerMemory,
+        from input: some AsyncSequence<ByteBuffer, any Error> & Sendable, to output: BodyWriter
     ) async throws {
+        guard principal.has(.build) else {
+            // Its build is refused on the other connection. An error here would hide that reason.
+            for try await _ in input {}
+            return
+        }
         let place: AsyncPool.Place = try places.take(for: principal.poolOwner)
         defer { place.release() }
         let key = Key(id, of: principal)
-        try await Tunnel.run(from: input, to: output) { [self] tunnel in
+        try await Tunnel.run(from: input, to: output, within: memory) { [self] tunnel in
             let channel: Mutex<(any Channel)?> = Mutex(nil)
             let transport: HTTP2ClientTransport.WrappedChannel = try await .wrapping(config: Self.configuration) {
                 let connection = try await tunnel.connect(facingClient: false, $0)

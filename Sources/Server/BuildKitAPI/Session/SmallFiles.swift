@@ -6,6 +6,8 @@ struct SmallFiles {
     private static let bytesMax: Int = 2 * Dockerfile.maximumBytes
     private static let eventsMax: Int = 1024
     private static let linksMax: Int = 40
+    /// Builds that wait for their turn read these files too, so the list of a whole context would be too much.
+    static let listLimits = FileTransfer.Limits(entries: 2 * eventsMax, nameBytes: 1 << 20)
 
     private var entries: [String: TarEntry] = [:]
     private var contents: [String: [UInt8]] = [:]

@@ -1,4 +1,5 @@
 import Dispatching
+import EngineHTTP
 import LogDrivers
 import LogGathering
 import NIOCore
@@ -33,10 +34,15 @@ final class TaskLogFramer: Sendable {
     private let hasTerminal: Bool
     /// Of the tasks that the store no longer has.
     private let names: [ObjectID: String]
+    /// For the fragments of long lines.
+    private let claim: MemoryClaim
     private let state = Mutex(State())
 
-    init(showsTime: Bool, showsDetails: Bool, hasTerminal: Bool, names: [ObjectID: String] = [:]) {
-        self.names = names
+    init(
+        showsTime: Bool, showsDetails: Bool, hasTerminal: Bool, names: [ObjectID: String] = [:],
+        within memory: CallerMemory = .unlimited
+    ) {
+        (self.names, claim) = (names, memory.makeClaim())
         (self.showsTime, self.showsDetails, self.hasTerminal) = (showsTime, showsDetails, hasTerminal)
     }
 
@@ -78,9 +84,14 @@ final class TaskLogFramer: Sendable {
     /// The frames of the lines that are complete.
     func frames(_ lines: [GatheredLine]) -> ByteBuffer {
         state.withLock { state in
-            let whole = lines.compactMap { gathered in
+            var whole = lines.compactMap { gathered in
                 let source = Source(task: gathered.task, service: gathered.service, node: gathered.node)
                 return state.joiner.add(gathered.line, from: source).map { (source: source, line: $0) }
+            }
+            // An array may be twice as large as its content. Without room, long lines go out in parts.
+            if (try? claim.resize(to: 2 * state.joiner.heldBytes)) == nil {
+                whole += state.joiner.takeUnfinishedLines()
+                try? claim.resize(to: 0)
             }
             return frames(whole, formats: state.formats)
         }

@@ -33,14 +33,24 @@ package struct TaskLogResponse {
     ) -> Response {
         let framer = TaskLogFramer(
             showsTime: request.flag("timestamps"), showsDetails: request.flag("details"), hasTerminal: hasTerminal,
-            names: names)
+            names: names, within: request.memory)
         return Response(
             .ok, headers: ExecFraming.headers(request, isTTY: hasTerminal),
-            body: .stream { [node, options] writer in
-                try await gather(options) { lines in
-                    if framer.lacksDetails(of: lines) { framer.loadDetails(of: lines, from: await node.snapshot()) }
-                    let frames = framer.frames(lines)
-                    if frames.readableBytes > 0 { try await writer.write(frames) }
+            body: .stream { [node, options, memory = request.memory] writer in
+                do {
+                    try await CallerMemory.$current.withValue(memory) {
+                        try await gather(options) { lines in
+                            if framer.lacksDetails(of: lines) {
+                                framer.loadDetails(of: lines, from: await node.snapshot())
+                            }
+                            let frames = framer.frames(lines)
+                            if frames.readableBytes > 0 { try await writer.write(frames) }
+                        }
+                    }
+                } catch let error as SwarmError where error.code == .resourceExhausted {
+                    // Clients report a frame of this stream as the daemon's error.
+                    try await writer.write(ExecFraming.frame(.system, Array(error.message.utf8), isTTY: hasTerminal))
+                    throw error
                 }
                 let rest = framer.unfinishedFrames()
                 if rest.readableBytes > 0 { try await writer.write(rest) }

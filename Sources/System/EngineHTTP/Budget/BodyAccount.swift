@@ -11,6 +11,8 @@ final class BodyAccount: Sendable {
 
     init(_ budget: RequestBudget, owner: PoolOwner) { (self.budget, self.owner) = (budget, owner) }
 
+    var memory: CallerMemory { CallerMemory(pool: budget.held, owner: owner) }
+
     /// Waits for room for the whole body, so that half-read bodies never wait for each other.
     func willReceive(_ bytes: Int) async throws(APIError) { try await move(to: budget.arriving, weight: bytes) }
 

@@ -23,11 +23,12 @@ final class ClientAccount: Sendable {
     /// Whether the connection is in nobody's share, so that a full listener may close it.
     var isStranger: Bool { state.withLock { $0.isStranger } }
 
-    /// Whether the connection ends after this request: its caller's share is full, or a stranger has enlarged its
-    /// buffers, which never shrink.
+    /// Whether the connection ends after this request: its caller's share is full, or the request has enlarged its
+    /// buffers, which never shrink. A stranger may enlarge them less.
     func mustClose(after head: HTTPRequestHead) -> Bool {
         let (isRefused, isStranger): (Bool, Bool) = state.withLock { ($0.isRefused, $0.isStranger) }
-        return isRefused || isStranger && max(head.byteCount, head.declaredBodyBytes ?? .max) > LargeHeads.minimumBytes
+        guard !isRefused, head.byteCount <= HeadLimit.keptBytes else { return true }
+        return isStranger && max(head.byteCount, head.declaredBodyBytes ?? .max) > LargeHeads.minimumBytes
     }
 
     func didReceive() { state.withLock { $0.isStranger = !$0.isAuthenticated } }

@@ -22,6 +22,10 @@ package final class RequestBudget: Sendable {
         PoolLimits(
             "responses that their clients have not read", unit: .bytes, places: 80 << 20, share: 32 << 20, reserved: 0,
             hold: .seconds(300)))
+    let held = AsyncPool(
+        PoolLimits(
+            "calls of builds and lines of logs in this node's memory", unit: .bytes, places: 208 << 20, share: 64 << 20,
+            reserved: 64 << 20, adminShare: 128 << 20, hold: nil))
 
     package init(clients: Int? = nil) {
         let places: Int = clients ?? ClientLimit.current

@@ -22,13 +22,15 @@ struct BuildKitRoutes: Sendable {
         router.on(.POST, "/grpc", access: .viewer, stacks: .shared) { request in
             let backend = Caller(routes: self, principal: request.principal)
             return try Self.upgrade(request) {
-                try await ControlServer.serve($0, of: request.principal, with: backend, sessions)
+                try await ControlServer.serve(
+                    $0, of: request.principal, within: request.memory, with: backend, sessions)
             }
         }
         router.on(.POST, "/session", access: .viewer, stacks: .shared) { request in
             let id: String = request.head.headers.first(name: Sessions.header) ?? ""
             return try Self.upgrade(request) {
-                try await sessions.serve(id, of: request.principal, from: $0.input, to: $0.output)
+                try await sessions.serve(
+                    id, of: request.principal, within: request.memory, from: $0.input, to: $0.output)
             }
         }
     }
@@ -68,6 +70,8 @@ struct BuildKitRoutes: Sendable {
                 }
             }
         }
+
+        func refuseBuild() async throws { try await routes.classic.perform(.POST, "/build", as: principal) {} }
 
         func prune(_ query: ClassicQuery) async throws -> [BuildCache] {
             try await routes.classic.perform(.POST, "/build/prune", as: principal) {

@@ -46,6 +46,7 @@ struct NodeBuild: BuildNode {
         let (name, pulls) = (replacement?.image ?? written, asksToPull && replacement?.isBuilt != true)
         // Before any registry is called.
         if let requirements = build.requirements, !requirements.isEmpty { try requirements.checkReference(name) }
+        if replacement?.isBuilt != true { try await session?.checkPolicy(image: name) }
         let isPresent = (try? await api.images.image(name)) != nil
         if pulls || !isPresent {
             try await report("Pulling \(name)\n")

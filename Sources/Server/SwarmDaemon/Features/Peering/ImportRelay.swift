@@ -215,7 +215,7 @@ final class ImportRelay {
                 to: address, port: port, in: namespace, ttl: RedirectRules.returnTTL),
             let connection = try? await RelayConnection.adopt(descriptor, beside: client)
         else { return false }
-        do throws(SwarmError) { try sessions.admit(connection, .handedBack) } catch {
+        do throws(SwarmError) { try sessions.admit(connection, .handedBack(sandbox: sandbox)) } catch {
             connection.abort()
             return false
         }

@@ -9,6 +9,8 @@ import Telemetry
 @NodeLoop
 final class PeerSessions {
     static let maximumCount: Int = 8192
+    /// One container must leave room for the others.
+    static let maximumPerContainer = 4096
 
     enum Grant: Sendable, Hashable {
         /// From the container `sandbox` of this node. `failoverOf` is the local service that it called, if any.
@@ -18,12 +20,23 @@ final class PeerSessions {
         /// From a gateway of this swarm to a task of this node.
         case delivery(gateway: ObjectID)
         /// From a container of this node to its own swarm, in a peer's place. The kernel's rules apply to it.
-        case handedBack
+        case handedBack(sandbox: String)
+
+        /// The container of this node that has opened the connection.
+        var sandbox: String? {
+            switch self {
+            case .outgoing(_, _, let sandbox, _), .handedBack(let sandbox): sandbox
+            case .incoming, .delivery: nil
+            }
+        }
     }
 
     /// Throws why a grant does not hold now.
     var check: (Grant) throws(SwarmError) -> Void = { _ throws(SwarmError) in throw PeerCredentials.stranger }
     private var open: [UInt64: (grant: Grant, connection: RelayConnection)] = [:]
+    private var shares = SharedPool<UInt64>(
+        PoolLimits(
+            "relayed connections", places: maximumCount, share: maximumPerContainer, reserved: 0, hold: nil))
     private var lastKey: UInt64 = 0
 
     /// Checks the grant, and keeps checking it until the connection has ended.
@@ -33,9 +46,14 @@ final class PeerSessions {
             throw SwarmError(.unavailable, "the node relays \(Self.maximumCount) connections, which is its limit")
         }
         lastKey += 1
+        if let sandbox = grant.sandbox, let wait = shares.take(lastKey, for: .group("container \(sandbox.prefix(12))"))
+        {
+            throw wait.refusal
+        }
         open[lastKey] = (grant, connection)
         Task { [key = lastKey] in
             await connection.finished()
+            shares.release(key)
             open[key] = nil
         }
     }
