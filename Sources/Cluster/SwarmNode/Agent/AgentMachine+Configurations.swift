@@ -1,7 +1,7 @@
 import Dispatching
 import Overlay
 import Ports
-import SwarmCore
+package import SwarmCore
 package import SwarmModel
 
 /// Networks of the swarm that are no overlays: each node has one of its own.

@@ -50,7 +50,7 @@ package struct AgentMachine: Sendable {
     let facts: AgentFacts
     private(set) var reported: [ObjectID: TaskStatus] = [:]
     /// Whether anything happened that names, balancers or interfaces depend on; most events are none of theirs.
-    private var isNetworkStale = true
+    var isNetworkStale = true
     private var lastNetworking: DesiredNetworking?
     private var lastView: NameSpaceView?
     private(set) var index = TaskNetworkIndex()
