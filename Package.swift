@@ -145,7 +145,8 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Simulation", .pure, ["SwarmNode"], [deque]),
         Module("simulate", .tool, ["Simulation"]),
         Module("SwarmWire", .adapter, ["SwarmNode"]),
-        Module("Transport", .adapter, ["SwarmWire", "HostSystem", "ClusterSecurity"], nio + [nioTLS, nioSSL, logging]),
+        Module(
+            "Transport", .adapter, ["SwarmWire", "HostSystem", "ClusterSecurity"], nio + [nioTLS, nioSSL, logging]),
         Module("Persistence", .adapter, ["Consensus", "Dispatching", "HostSystem", "ClusterSecurity", "CSQLite"]),
     ],
     .server: [
@@ -208,6 +209,7 @@ let untested: Set<String> = ["Ports", "APITypes", "Allocation", "ContainerdAPI",
 /// What a module's tests import beyond what the module does.
 let testImports: [String: [String]] = [
     "PeerRelay": ["ClusterSecurity"], "Dashboard": ["CDashboard"], "Diagnostics": ["CAllocationCount"],
+    "ContainerdRuntime": ["CAllocationCount"],
 ]
 
 typealias TestRow = (name: String, path: String, targets: [String], products: [Target.Dependency])

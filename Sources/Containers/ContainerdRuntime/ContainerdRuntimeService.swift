@@ -484,7 +484,7 @@ package actor ContainerdRuntimeService {
     /// Includes containers that still exist, because a task may leave the store before its container is removed.
     package func storedLogs(_ filter: StoredLogFilter) -> [StoredLog] {
         let readable = table.entries.values.compactMap(\.record).filter { (try? logStore.readableFile(of: $0)) != nil }
-        return (readable.compactMap(StoredLog.init) + logArchive.logs).filter(filter.includes)
+        return readable.compactMap(StoredLog.init).filter(filter.includes) + logArchive.logs.filter(filter.includes)
     }
 
     private static func piece(

@@ -15,12 +15,20 @@ package struct LogArchiveLimits: Sendable, Equatable {
         age > .zero ? min(bytes, free.map { $0 / 10 + used / 10 } ?? bytes) : 0
     }
 
+    package func admits(count: Int, bytes: Int, free: Int?) -> Bool {
+        count <= self.count && bytes <= allowedBytes(used: bytes, free: free)
+    }
+
+    package func hasExpired(removedAt: Timestamp?, now: Timestamp, clock: SteadyClock) -> Bool {
+        now - clock.start(of: age, dated: removedAt ?? now) >= age
+    }
+
     /// The logs to delete. The service with the most loses its oldest, so a crash loop does not displace the others.
     package func excess(of logs: [StoredLog], free: Int?, now: Timestamp, clock: SteadyClock = SteadyClock())
         -> [StoredLog]
     {
         let start = { (log: StoredLog) in clock.start(of: age, dated: log.removedAt ?? now) }
-        let isExpired = { (log: StoredLog) in now - start(log) >= age }
+        let isExpired = { (log: StoredLog) in hasExpired(removedAt: log.removedAt, now: now, clock: clock) }
         let size = { (logs: [StoredLog]) in logs.reduce(0) { $0 + $1.bytes } }
         let allowed = allowedBytes(used: size(logs), free: free)
         var (excess, kept) = (logs.filter(isExpired), logs.filter { !isExpired($0) })

@@ -11,8 +11,7 @@ import Synchronization
 /// The logs of removed tasks. Each is a directory with the log's files and a ``StoredLog``.
 package final class LogArchive: Sendable {
     private struct State {
-        /// By container.
-        var logs: [String: StoredLog] = [:]
+        var logs = StoredLogTable()
         /// Containers from before this time belong to a swarm that the node has left.
         var erasedAt = Timestamp.zero
         var clock = SteadyClock()
@@ -27,7 +26,7 @@ package final class LogArchive: Sendable {
         (self.dataDirectory, self.limits, self.logger) = (dataDirectory, limits, logger)
     }
 
-    var logs: [StoredLog] { state.withLock { Array($0.logs.values) } }
+    var logs: StoredLogTable { state.withLock { $0.logs } }
 
     private var directory: String { dataDirectory + "/task-logs" }
     private var freeBytes: Int? { ImageCollector.usage(of: dataDirectory).map { Int(clamping: $0.availableBytes) } }
@@ -39,22 +38,22 @@ package final class LogArchive: Sendable {
         for container in (try? Directory.names(in: directory)) ?? [] {
             let data = FileManager.default.contents(atPath: recordPath(container)) ?? Data()
             if let log = try? JSONDecoder().decode(StoredLog.self, from: data), log.container == container {
-                state.withLock { $0.logs[container] = log }
+                state.withLock { $0.logs.append(log) }
             } else {
-                delete(container)
+                delete([container])
             }
         }
     }
 
     /// Keeps as many of a closed log's newest files as the limits allow. They are hard links, so nothing is copied.
     func add(_ file: LogFile, as description: StoredLog) {
-        let (used, erasedAt) = state.withLock { ($0.logs.values.reduce(0) { $0 + $1.bytes }, $0.erasedAt) }
+        let (used, erasedAt) = state.withLock { ($0.logs.usedBytes, $0.erasedAt) }
         let (allowed, files) = (limits.allowedBytes(used: used, free: freeBytes), file.filesOnDisk())
         guard allowed > 0, !files.isEmpty, description.createdAt >= erasedAt else { return }
         var log = description
         log.removedAt = LogForwarders.now
         // A crash may have interrupted an earlier removal of this container.
-        delete(log.container)
+        delete([log.container])
         do {
             for path in [directory, directory + "/" + log.container] { unsafe mkdir(path, 0o700) }
             for (index, (path, bytes)) in files.reversed().enumerated() {
@@ -69,9 +68,9 @@ package final class LogArchive: Sendable {
                 throw SwarmError(.resourceExhausted, "its newest file exceeds the limit of \(allowed) bytes")
             }
             try JSONEncoder().encode(Versioned(log)).write(to: URL(filePath: recordPath(log.container)))
-            state.withLock { $0.logs[log.container] = log }
+            state.withLock { $0.logs.append(log) }
         } catch {
-            delete(log.container)
+            delete([log.container])
             logger.warning(
                 "failed to keep the log of a removed task", metadata: ["task.id": "\(log.task)", "error": "\(error)"])
         }
@@ -81,7 +80,8 @@ package final class LogArchive: Sendable {
     func read(
         _ container: String, ofTask task: ObjectID, _ options: LogOptions, from position: LogPosition, bytesMax: Int
     ) async throws(SwarmError) -> LogPiece {
-        guard state.withLock({ $0.logs[container]?.task == task }) else { throw .noSuchContainer(container) }
+        let owner = state.withLock { state in state.logs.index(ofContainer: container).map { state.logs[$0].task } }
+        guard owner == task else { throw .noSuchContainer(container) }
         let file = LogFile(
             path: logPath(container), format: .text, retention: LogRetention(bytesMax: .max, filesMax: 1),
             isClosed: true)
@@ -98,8 +98,14 @@ package final class LogArchive: Sendable {
             state.erasedAt = min(state.erasedAt, now)
             return (now, state.erasedAt, state.clock)
         }
-        for log in logs where log.createdAt < erasedAt { delete(log.container) }
-        for log in limits.excess(of: logs, free: freeBytes, now: now, clock: clock) { delete(log.container) }
+        delete(Set(logs.matching { $0.createdAt < erasedAt }.map(\.container)))
+        let (kept, free) = (logs, freeBytes)
+        // Most runs find nothing, and so need not unpack the descriptions.
+        guard
+            !limits.admits(count: kept.count, bytes: kept.usedBytes, free: free)
+                || kept.rows.contains(where: { limits.hasExpired(removedAt: $0.removedAt, now: now, clock: clock) })
+        else { return }
+        delete(Set(limits.excess(of: Array(kept), free: free, now: now, clock: clock).map(\.container)))
     }
 
     /// Marks the logs of all tasks so far for the next ``prune()``, also those that are still to be removed.
@@ -107,9 +113,9 @@ package final class LogArchive: Sendable {
 
     func removeDirectory() { try? FileManager.default.removeItem(atPath: directory) }
 
-    private func delete(_ container: String) {
-        state.withLock { $0.logs[container] = nil }
-        try? FileManager.default.removeItem(atPath: directory + "/" + container)
+    private func delete(_ containers: Set<String>) {
+        state.withLock { $0.logs.remove(containers: containers) }
+        for container in containers { try? FileManager.default.removeItem(atPath: directory + "/" + container) }
     }
 }
 
