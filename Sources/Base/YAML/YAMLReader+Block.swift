@@ -2,13 +2,16 @@
 extension YAMLReader {
     /// A place to come back to.
     private struct Mark {
-        var index, line, column, valueCount: Int
+        var index, line, column, valueCount, aliasedBytes: Int
     }
 
-    private var mark: Mark { Mark(index: index, line: line, column: column, valueCount: valueCount) }
+    private var mark: Mark {
+        Mark(index: index, line: line, column: column, valueCount: valueCount, aliasedBytes: aliasedBytes)
+    }
 
     private mutating func restore(_ mark: Mark) {
         (index, line, column, valueCount) = (mark.index, mark.line, mark.column, mark.valueCount)
+        aliasedBytes = mark.aliasedBytes
     }
 
     /// Longest key that may stand before its colon without `?`, in characters; as in YAML.

@@ -4,6 +4,8 @@ import SwarmCore
 package struct YAMLProblem: Error {
     package var position: Position
     package var message: String
+    /// How many values were read before it, up to the limit.
+    package var valueCount = 0
 }
 
 /// Reads the first document of a YAML 1.2 text into a tree of values with their places.
@@ -20,6 +22,7 @@ package struct YAMLReader {
     var column = 0
     var depth = 0
     package var valueCount = 0
+    var aliasedBytes = 0
     /// How many flow collections are open.
     var flowDepth = 0
     /// Whether the innermost flow collection is a sequence.
@@ -62,7 +65,9 @@ package struct YAMLReader {
             do throws(YAMLProblem) { document = try reader.document() } catch {
                 let isDamaged: Bool = source.isDamaged(source.lines.dropFirst(error.position.line - 1).first ?? "")
                 let hint: String = isDamaged ? "; " + UserText.damage : reader.noBreakSpaceHint
-                throw YAMLProblem(position: error.position, message: error.message + hint)
+                throw YAMLProblem(
+                    position: error.position, message: error.message + hint,
+                    valueCount: min(reader.valueCount, YAMLLimits.valuesMax))
             }
             if let document, !source.isIntact { try checkValues(of: document, in: source) }
             return (document, reader)
@@ -127,8 +132,10 @@ package struct YAMLReader {
     mutating func skipToContent(isFlow: Bool = false) throws(YAMLProblem) {
         while !isAtEnd {
             let byte = peek()
-            if byte == 0x20 || (byte == 0x09 && (isFlow || !isInIndentation)) {
+            if byte == 0x20 {
                 advance()
+            } else if byte == 0x09 && (isFlow || !isInIndentation) {
+                skipBlanks()
             } else if byte == 0x09 {
                 // A tab before nothing is harmless; before content it would be taken for indentation.
                 let start = position
@@ -192,6 +199,11 @@ package struct YAMLReader {
         let value = try blockNode(parentIndent: -1, allowsCollection: true)
         try skipToContent()
         guard isAtEnd || isAtDocumentMark else { throw problem("did not find expected <document start>") }
+        guard Extent(of: value).pathBytes <= YAMLLimits.pathBytesMax else {
+            throw problem(
+                "the keys that lead to one value have more than \(YAMLLimits.pathBytesMax) bytes; shorten them",
+                at: value.position)
+        }
         warnOfFurtherDocuments()
         return value
     }
@@ -224,8 +236,8 @@ package struct YAMLReader {
         valueCount += count
         guard valueCount <= YAMLLimits.valuesMax else {
             throw problem(
-                "the file holds more than \(YAMLLimits.valuesMax) values once its aliases are expanded", at: position
-            )
+                "the file holds more than \(YAMLLimits.valuesMax) values once its aliases are expanded; use fewer "
+                    + "aliases, or split the file", at: position)
         }
     }
 
@@ -289,17 +301,15 @@ package struct YAMLReader {
             throw problem("unknown anchor '\(name)' referenced", at: start)
         }
         try count(size, at: start)
-        try checkDepth(depth + Self.height(of: value))
-        return value
-    }
-
-    /// How many collections are nested in a value, itself included.
-    private static func height(of value: Value) -> Int {
-        switch value.content {
-        case .list(let items): 1 + items.reduce(0) { max($0, height(of: $1)) }
-        case .map(let entries): 1 + entries.reduce(0) { max($0, height(of: $1.value)) }
-        default: 0
+        let extent = Extent(of: value)
+        try checkDepth(depth + extent.height)
+        aliasedBytes += extent.bytes
+        guard aliasedBytes <= YAMLLimits.aliasedBytesMax else {
+            throw problem(
+                "the file's aliases repeat more than \(YAMLLimits.aliasedBytesMax >> 20) MiB of text; use fewer "
+                    + "aliases, or move long texts to a config", at: start)
         }
+        return value
     }
 
     /// Remembers a node that has an anchor, and makes what its tag says of it.

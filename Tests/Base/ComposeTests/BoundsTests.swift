@@ -34,7 +34,7 @@ import Testing
             let before = Array(repeating: "*l\(level - 1)", count: 10).joined(separator: ", ")
             text += "x-\(level): &l\(level) [\(before)]\n"
         }
-        #expect(refusal(text).hasSuffix("the file holds more than 200000 values once its aliases are expanded"))
+        #expect(refusal(text).contains("the file holds more than 200000 values once its aliases are expanded"))
         // As keys, where a reader that hashes whole keys would never end.
         #expect(
             refusal(text.replacing("x-19: &l19 [", with: "x-19: {? *l18 : 1, z: [")).contains(
@@ -58,15 +58,15 @@ import Testing
 
     @Test func `large files`() {
         let big = "x-a: " + String(repeating: "a", count: 10 << 20)
-        #expect(refusal(big).hasSuffix("at most 4194304 bytes are read"))
+        #expect(refusal(big).contains("at most 4194304 bytes are read"))
         let list = "x-a: [" + String(repeating: "1,", count: 400_000) + "1]"
-        #expect(refusal(list).hasSuffix("the file holds more than 200000 values once its aliases are expanded"))
+        #expect(refusal(list).contains("the file holds more than 200000 values once its aliases are expanded"))
         #expect(
             refusal(
                 "services: {a: {image: x, env_file: big.env}}",
                 files: ["/p/big.env": String(repeating: "A=1\n", count: 2 << 20)]
             )
-            .hasSuffix("at most 4194304 bytes are read"))
+            .contains("at most 4194304 bytes are read"))
     }
 
     @Test func `one long line`() {
@@ -127,7 +127,7 @@ import Testing
     /// Found by the fuzzer: each comparison of two ports made two texts.
     @Test func `as many ports as may be, and every port there is`() throws {
         #expect(
-            refusal("services: {a: {image: x, ports: [\"1-65535:1-65535\"]}}").hasSuffix(
+            refusal("services: {a: {image: x, ports: [\"1-65535:1-65535\"]}}").contains(
                 "services.a.ports: more than 16384 ports"))
         let started = FuzzTests.threadTime
         let project = try load("services: {a: {image: x, ports: [\"1-16384:1-16384\"]}}")

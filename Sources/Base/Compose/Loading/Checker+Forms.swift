@@ -10,6 +10,7 @@ extension Checker {
         if let text = value.string {
             do throws(ShellWords.Problem) {
                 let (words, hasComment) = try ShellWords.scan(text)
+                guard budget.spend(words.count, on: .values, at: value.position) else { return nil }
                 if hasComment {
                     warn(
                         .droppedComment, value, path,
@@ -177,17 +178,22 @@ extension Checker {
                 result.append(port)
             } else if let item = check(item, .anything, place) {
                 if let text = item.text, item.bool == nil {
-                    result += shortPorts(text, item, place)
+                    guard let notation = notation(text, item, place) else { continue }
+                    guard result.count + notation.count <= StackLimits.portsMax else { return refusePorts(item, path) }
+                    guard budget.spend(notation.count, on: .ports, at: item.position) else { return nil }
+                    result += shortPorts(notation, item)
                 } else {
                     mustBe(isDocker ? [.number] : [.number, .string, .mapping], item, place)
                 }
             }
-            guard result.count <= StackLimits.portsMax else {
-                refuse(item, path, "more than \(StackLimits.portsMax) ports")
-                return nil
-            }
+            guard result.count <= StackLimits.portsMax else { return refusePorts(item, path) }
         }
         return Value(.list(result), at: value.position)
+    }
+
+    private mutating func refusePorts(_ item: Value, _ path: Path) -> Value? {
+        refuse(item, path, "more than \(StackLimits.portsMax) ports; use smaller ranges, or the host network")
+        return nil
     }
 
     /// The `published` of a long port, after interpolation.
@@ -203,19 +209,23 @@ extension Checker {
         return nil
     }
 
-    private mutating func shortPorts(_ text: String, _ item: Value, _ path: Path) -> [Value] {
+    private mutating func notation(_ text: String, _ item: Value, _ path: Path) -> PortNotation? {
         guard let notation = PortNotation(text) else {
             refuse(
                 item, path,
                 isDocker
                     ? "Does not match format 'ports'" : "is not a port such as 8080:80, 8000-8002:80-82/udp: \(text)")
-            return []
+            return nil
         }
         if isDocker, !notation.address.isEmpty {
             findings.warn(
                 .docker, at: item.position, path: "", "ignoring IP-address (\(text)) service will listen on '0.0.0.0'")
         }
-        return notation.ports.map { port in
+        return notation
+    }
+
+    private func shortPorts(_ notation: PortNotation, _ item: Value) -> [Value] {
+        notation.ports.map { port in
             var entries = [
                 entry("mode", .string("ingress"), item), entry("target", .integer(Int128(port.target)), item),
             ]

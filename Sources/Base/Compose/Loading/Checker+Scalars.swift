@@ -251,17 +251,17 @@ extension Checker {
     /// The row that a key follows; nil when it is refused or passed over.
     private mutating func row(_ entry: Value.Entry, _ shape: ObjectShape, _ path: Path) -> Row? {
         guard let row = shape[entry.key] else {
-            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false)
-            {
+            if entry.key.hasPrefix("x-") && (!isDocker || shape.extensionsSince.map { $0 <= minorVersion } ?? false) {
                 return Row(key: entry.key, shape: .anything)
             }
             if shape.isOpenInDocker {
                 // Docker interpolates what it does not know here, and passes over it, so a file may have it.
                 _ = check(entry.value, .anything, path.key(entry.key))
                 if !isDocker {
+                    let hint = suggestion(entry.key, shape)
                     findings.warn(
                         .unknownKey, at: entry.keyPosition, path: "\(path.key(entry.key))",
-                        "is not a known key and is ignored\(suggestion(entry.key, shape))")
+                        "is not a known key and is ignored\(hint)")
                 }
                 return nil
             }
@@ -298,7 +298,9 @@ extension Checker {
         return row
     }
 
-    private func suggestion(_ key: String, _ shape: ObjectShape) -> String {
+    private mutating func suggestion(_ key: String, _ shape: ObjectShape) -> String {
+        guard suggestionsLeft > 0 else { return "" }
+        suggestionsLeft -= 1
         let plain = Self.folded(key)
         if ["swarmd", "xswarmd", "xswarm"].contains(plain) { return "; is \(OptionExtension.key) meant?" }
         let near = shape.rows.map(\.key).first { known in

@@ -13,6 +13,7 @@ struct Checker {
     let interpolates: Bool
     let builds: Bool
     let isUploaded: Bool
+    let budget: StackBudget
     var interpolation: Interpolation
     /// Docker's rules, to warn where they give another value.
     private var dockerInterpolation: Interpolation
@@ -23,10 +24,12 @@ struct Checker {
     var ignoredOptions: Set<String> = []
     var deprecatedOptions: [String: String] = [:]
     private var toldUnset: Set<String> = []
+    /// A suggestion compares a key with every known one, and only so many errors are shown.
+    var suggestionsLeft = StackLimits.diagnosticsMax
 
     init(
         _ options: StackOptions, minorVersion: Int, directory: String, projectDirectory: String,
-        variables: [String: String]
+        variables: [String: String], budget: StackBudget = StackBudget()
     ) {
         dialect = options.dialect
         self.minorVersion = minorVersion
@@ -36,14 +39,16 @@ struct Checker {
         interpolates = options.interpolates
         builds = options.builds
         isUploaded = options.isUploaded
-        interpolation = Interpolation(options.dialect, variables)
-        dockerInterpolation = Interpolation(.docker, variables)
+        self.budget = budget
+        interpolation = Interpolation(options.dialect, variables, budget: budget)
+        dockerInterpolation = Interpolation(.docker, variables, budget: budget.comparison)
     }
 
     var isDocker: Bool { dialect == .docker }
 
     /// The canonical form; nil when there is nothing, or nothing usable.
     mutating func check(_ value: Value, _ shape: Shape, _ path: Path) -> Value? {
+        guard !budget.isExhausted else { return nil }
         if value.directive == .reset && !isDocker { return Value(.null, at: value.position, directive: .reset) }
         guard var value = interpolate(value, shape, path) else { return nil }
         let directive = isDocker ? nil : value.directive
@@ -137,6 +142,7 @@ struct Checker {
             guard substituted != text else { return value }
             value.content = .string(substituted)
         } catch {
+            budget.locate(at: value.position)
             let place = isDocker ? path.withBrackets : "\(path)"
             let isSensitive = !isDocker && path.keys.contains { Self.sensitiveKeys.contains($0) }
             let message = isSensitive ? error.withoutText : Redaction.mountOptions(error.message)

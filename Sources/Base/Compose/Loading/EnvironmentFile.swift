@@ -48,8 +48,8 @@ enum EnvironmentFile {
 
     /// The grammar of `.env`: `export`, comments, quotes over several lines, escapes, and variables of the
     /// environment and of lines above.
-    static func dotenv(_ bytes: [UInt8], variables: [String: String]) -> Reading {
-        var reader = DotenvReader(UserText(bytes, name: ""), variables: variables)
+    static func dotenv(_ bytes: [UInt8], variables: [String: String], budget: StackBudget = StackBudget()) -> Reading {
+        var reader = DotenvReader(UserText(bytes, name: ""), variables: variables, budget: budget)
         return reader.read()
     }
 }
@@ -60,17 +60,16 @@ private struct DotenvReader {
     private let file: UserText
     /// Holds the variables that a value may refer to.
     private var interpolation: Interpolation
-    /// What no line changes: the environment's.
-    private let given: Set<String>
+    private let budget: StackBudget
     private var reading = EnvironmentFile.Reading()
     /// Quote characters that do not occur in the rest of the file.
     private var unclosed: Set<UnicodeScalar> = []
     private var index = 0
     private var line = 1
 
-    init(_ file: UserText, variables: [String: String]) {
+    init(_ file: UserText, variables: [String: String], budget: StackBudget) {
         (self.file, text) = (file, Array(file.text.unicodeScalars))
-        (interpolation, given) = (Interpolation(.specification, variables), Set(variables.keys))
+        (interpolation, self.budget) = (Interpolation(.specification, variables, budget: budget), budget)
     }
 
     private var here: UnicodeScalar? { index < text.count ? text[index] : nil }
@@ -85,7 +84,7 @@ private struct DotenvReader {
     private mutating func skipLine() { while here != nil && here != "\n" { advance() } }
 
     mutating func read() -> EnvironmentFile.Reading {
-        while here != nil {
+        while here != nil, !budget.isExhausted {
             skipBlanks()
             do throws(EnvironmentFile.Problem) {
                 if here != "\n" && here != "#" && here != nil { reading.entries.append(try entry()) }
@@ -114,7 +113,7 @@ private struct DotenvReader {
         advance()
         let value = try value(of: name)
         guard !file.isDamaged(value) else { throw problem(UserText.damage) }
-        if !given.contains(name) { interpolation.variables[name] = value }
+        interpolation.fallbacks[name] = value
         return (name, value)
     }
 

@@ -1,9 +1,10 @@
 /// Puts the values of variables into texts.
 struct Interpolation {
     let dialect: Dialect
-    var variables: [String: String]
-    /// What is left of `StackLimits.interpolatedTotalBytesMax`.
-    private var bytesLeft = StackLimits.interpolatedTotalBytesMax
+    private let variables: [String: String]
+    /// Values for names that `variables` lacks.
+    var fallbacks: [String: String] = [:]
+    private let budget: StackBudget
     /// Variables that were asked for, have no value and no default; in the order of appearance.
     private(set) var unset: [String] = []
     /// Variables whose value decided the text at hand.
@@ -28,32 +29,31 @@ struct Interpolation {
         }
     }
 
-    init(_ dialect: Dialect, _ variables: [String: String]) {
-        (self.dialect, self.variables) = (dialect, variables)
+    init(_ dialect: Dialect, _ variables: [String: String], budget: StackBudget = StackBudget()) {
+        (self.dialect, self.variables, self.budget) = (dialect, variables, budget)
     }
+
+    private func lookUp(_ name: String) -> String? { variables[name] ?? fallbacks[name] }
 
     mutating func substitute(_ text: String) throws(Problem) -> String {
         // What was found in the text before is no news of this one.
         (hasLoneDollar, unbraced, unset, used) = (false, nil, [], [])
         guard text.utf8.contains(UInt8(ascii: "$")) else { return text }
+        if let refusal = budget.refusal { throw Problem(message: refusal.message) }
         let bytes = Array(text.utf8)
-        let result =
-            switch dialect {
-            case .docker: try docker(bytes, text)
-            case .specification: try specification(bytes[...], depth: 0)
-            }
-        bytesLeft -= result.count
-        guard bytesLeft >= 0 else {
-            throw Problem(
-                message: "interpolation yields more than \(StackLimits.interpolatedTotalBytesMax) bytes in one file")
-        }
+        // An unoptimized `switch dialect` holds a copy of `self`, so each text would copy `asked`.
+        let isDocker = dialect == .docker
+        let result = isDocker ? try docker(bytes, text) : try specification(bytes[...], depth: 0)
         return String(decoding: result, as: UTF8.self)
     }
 
     private func append(_ more: some Collection<UInt8>, to result: inout [UInt8]) throws(Problem) {
+        budget.spend(more.count, on: .text, at: nil)
+        if let refusal = budget.refusal { throw Problem(message: refusal.message) }
         guard result.count + more.count <= StackLimits.interpolatedBytesMax else {
             throw Problem(
-                message: "interpolation yields more than \(StackLimits.interpolatedBytesMax) bytes in one value")
+                message: "interpolation yields more than \(StackLimits.interpolatedBytesMax) bytes in one value; move "
+                    + "the text to a config")
         }
         result += more
     }
@@ -92,7 +92,7 @@ struct Interpolation {
                 index = end + 1
             } else if Self.isNameStart(next) {
                 let name = bytes[(index + 1)...].prefix(while: Self.isName)
-                try append(value(Self.text(name)).utf8, to: &result)
+                try append(Array(value(Self.text(name)).utf8), to: &result)
                 index = name.endIndex
                 let mark = at(index) == UInt8(ascii: ":") ? at(index + 1) : at(index)
                 if mark == UInt8(ascii: "-") || mark == UInt8(ascii: "?") { unbraced = Self.text(name) }
@@ -119,7 +119,7 @@ struct Interpolation {
 
     private mutating func value(_ name: String) -> String {
         if asked[name] == nil { asked[name] = VariableUse() }
-        guard let value = variables[name] else {
+        guard let value = lookUp(name) else {
             unset.append(name)
             return ""
         }
@@ -143,7 +143,7 @@ struct Interpolation {
             defaultValue: rest.first == UInt8(ascii: "-") ? Self.text(word) : nil,
             requirement: rest.first == UInt8(ascii: "?") ? Self.text(word) : nil)
         asked.merge([name: use], uniquingKeysWith: VariableUse.merged)
-        let found = variables[name]
+        let found = lookUp(name)
         let isPresent = found != nil && !(isStrict && found == "")
         if isPresent { used.append(name) }
         switch rest.first {
@@ -186,7 +186,7 @@ struct Interpolation {
                 while end < bytes.count && bytes[end] != UInt8(ascii: "}") { end += 1 }
             }
             if isBraced { guard at(end) == UInt8(ascii: "}") else { throw Problem(message: text) } }
-            try append(dockerValue(Self.text(bytes[start..<end])).utf8, to: &result)
+            try append(Array(dockerValue(Self.text(bytes[start..<end])).utf8), to: &result)
             index = isBraced ? end + 1 : end
         }
         return result
@@ -195,7 +195,7 @@ struct Interpolation {
     private mutating func dockerValue(_ expression: String) throws(Problem) -> String {
         for mark in [":-", "-", ":?", "?"] {
             guard let (name, word) = Self.split(expression, at: mark) else { continue }
-            let found = variables[name]
+            let found = lookUp(name)
             let isPresent = found != nil && !(mark.hasPrefix(":") && found == "")
             if isPresent { return value(name) }
             if mark.hasSuffix("-") { return word }

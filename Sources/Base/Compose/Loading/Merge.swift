@@ -21,7 +21,9 @@ struct Merge {
     /// Docker's: what both have is the later's as a whole.
     private func replaced(_ base: Value?, _ over: Value) -> Value {
         guard var result = base else { return over }
-        for entry in over.entries ?? [] { result[entry.key] = entry.value }
+        var table = EntryTable(base)
+        for entry in over.entries ?? [] { table.set(entry.key, to: entry.value) }
+        result.content = .map(table.entries)
         return result
     }
 
@@ -48,31 +50,29 @@ struct Merge {
 
     private func object(_ base: Value, _ over: Value, _ shape: ObjectShape) -> Value {
         guard base.entries != nil, let entries = over.entries else { return over }
-        var result = base
+        var (table, dropped) = (EntryTable(base), Set<String>())
         for entry in entries {
             let row = shape[entry.key] ?? Row(key: entry.key, shape: .anything)
             if dialect == .specification {
                 switch entry.value.directive {
                 case .reset:
-                    result[entry.key] = nil
+                    dropped.insert(entry.key)
                     continue
                 case .override:
-                    result[entry.key] = entry.value.withoutDirective
+                    table.set(entry.key, to: entry.value.withoutDirective)
                     continue
                 case nil: break
                 }
             }
-            guard let old = result[entry.key] else {
-                append(entry, to: &result)
+            guard let old = table[entry.key] else {
+                table.set(entry)
                 continue
             }
-            if let merged = value(old, entry.value, row) { result[entry.key] = merged }
+            if let merged = value(old, entry.value, row) { table.set(entry.key, to: merged) }
         }
+        var result = base
+        result.content = .map(table.entries.filter { !dropped.contains($0.key) })
         return result
-    }
-
-    private func append(_ entry: Value.Entry, to result: inout Value) {
-        result.content = .map((result.entries ?? []) + [entry])
     }
 
     /// Nil: the old value stands.

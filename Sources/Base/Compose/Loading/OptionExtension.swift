@@ -81,6 +81,10 @@ struct OptionExtension {
             } else if let children = value.entries, isFeature || !children.isEmpty {
                 for child in children { add(child, key: "\(key).\(child.key)", path: path) }
             } else if !(isFeature && value.isNull) {
+                // The search compares the key with every option, and only so many errors are shown.
+                guard diagnostics.count < StackLimits.diagnosticsMax else {
+                    return fail(entry.keyPosition, place, "is not an option")
+                }
                 let nearest = OptionValidation.nearestKey(to: key)
                 fail(entry.keyPosition, place, "is not an option; the nearest one is \(nearest)")
             }

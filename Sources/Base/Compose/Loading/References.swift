@@ -99,12 +99,21 @@ enum References {
             edges[service.key] = service.value["depends_on"].map(Dependencies.mapping)?.entries ?? []
         }
         let hasConditions = Set(services.filter { $0.value["depends_on"]?.entries != nil }.map(\.key))
-        enum Mark { case open, done }
+        enum Mark {
+            /// With its index in the stack.
+            case open(Int)
+            case done
+        }
         var marks: [String: Mark] = [:]
         for service in services where marks[service.key] == nil {
-            var stack: [(name: String, next: Int)] = [(service.key, 0)]
-            marks[service.key] = .open
-            while let (name, next) = stack.last {
+            var stack: [(name: String, next: Int, lastWithConditions: Int)] = []
+            func open(_ name: String) {
+                marks[name] = .open(stack.count)
+                let last = hasConditions.contains(name) ? stack.count : stack.last?.lastWithConditions ?? -1
+                stack.append((name, 0, last))
+            }
+            open(service.key)
+            while let (name, next, lastWithConditions) = stack.last {
                 let outgoing = edges[name] ?? []
                 guard next < outgoing.count else {
                     marks[name] = .done
@@ -114,10 +123,12 @@ enum References {
                 stack[stack.count - 1].next += 1
                 let edge = outgoing[next]
                 switch marks[edge.key] {
-                case .open:
-                    let cycle = stack.map(\.name).drop { $0 != edge.key } + [edge.key]
+                case .open(let start):
+                    let shown = stack[start...].prefix(StackLimits.listedMax).map(\.name)
+                    let rest = stack.count - start - shown.count
+                    let cycle = shown + (rest > 0 ? ["\(rest) more"] : []) + [edge.key]
                     // Docker deploys a cycle of the list form.
-                    let isError = cycle.contains(where: hasConditions.contains)
+                    let isError = lastWithConditions >= start
                     let message = "dependency cycle: \(cycle.joined(separator: " -> "))"
                     let path = "services.\(name).depends_on"
                     if isError {
@@ -128,9 +139,7 @@ enum References {
                             message + "; one of these services starts without waiting")
                     }
                 case .done: continue
-                case nil:
-                    marks[edge.key] = .open
-                    stack.append((edge.key, 0))
+                case nil: open(edge.key)
                 }
             }
         }

@@ -9,6 +9,14 @@ package enum StackLimits {
     package static let totalBytesMax = 16 << 20
     /// Of collections within collections.
     package static let depthMax = YAMLLimits.depthMax
+    /// Of the values of all files, with each copy that an alias, `include` or `extends` makes.
+    package static let valuesMax = 500_000
+    /// Of the keys and texts of those values, and of what variables put in.
+    package static let textBytesMax = 32 << 20
+    /// Of the ports of all files: twice what a swarm publishes, for overrides and profiles.
+    package static let totalPortsMax = 40_000
+    /// Of the content of all secrets and configs.
+    package static let contentBytesMax = 64 << 20
     /// Of different files that `-c`, `include`, `extends`, `env_file` and `label_file` name.
     package static let filesMax = 10_000
     /// Of the times that a file is included.
@@ -23,8 +31,6 @@ package enum StackLimits {
     package static let interpolationDepthMax = 20
     /// Of the text that one interpolation yields.
     package static let interpolatedBytesMax = 1 << 20
-    /// Of the text that all interpolations of one file yield.
-    package static let interpolatedTotalBytesMax = 16 << 20
     /// Of the problems that are told at once; what is beyond is counted.
     package static let diagnosticsMax = 100
     /// Of the further places, variables or images that one warning lists; what is beyond is counted.

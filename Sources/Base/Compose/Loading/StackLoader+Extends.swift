@@ -8,28 +8,32 @@ extension StackLoader {
             entries.contains(where: { $0.value["extends"] != nil })
         else { return tree }
         var tree = tree
-        let sources = Dictionary(entries.map { ($0.key, $0.value) }) { first, _ in first }
+        let sources = EntryTable(services)
+        // A file that is included again may have other variables.
+        inheritance.indices[path] = nil
+        let members = entries.map { $0.value["extends"] == nil ? nil : member($0.key, sources, path, [], context) }
+        guard !budget.isExhausted else { return tree }
         services.content = .map(
-            entries.map { entry in
+            zip(entries, members).map { entry, member in
                 var entry = entry
-                if entry.value["extends"] != nil {
-                    entry.value = extended(entry.key, sources, path, [], context) ?? entry.value
-                    entry.value["extends"] = nil
-                }
+                if let member { entry.value = inheritance.merged(member) }
+                if entry.value["extends"] != nil { entry.value["extends"] = nil }
                 return entry
             })
         tree["services"] = services
         return tree
     }
 
-    /// A service with what it extends below it; nil when there is no such service, or a cycle, which is noted.
-    private mutating func extended(
-        _ name: String, _ services: [String: Value], _ path: String, _ chain: [String], _ context: FileContext
-    ) -> Value? {
+    /// A service's index in `inheritance`; nil when there is no such service, or a cycle, which is noted.
+    private mutating func member(
+        _ name: String, _ services: EntryTable, _ path: String, _ chain: [String], _ context: FileContext
+    ) -> Int? {
+        if let known = inheritance.indices[path]?[name] { return known }
+        guard !budget.isExhausted, let service = services[name] else { return nil }
+        guard let extends = service["extends"], let base = extends["service"]?.string else {
+            return inheritance.add(service, named: name, in: path, extending: nil)
+        }
         let link = path + "\u{0}" + name
-        if let done = extendedServices[link] { return done }
-        guard let service = services[name] else { return nil }
-        guard let extends = service["extends"], let base = extends["service"]?.string else { return service }
         let place = "services.\(name).extends"
         guard !chain.contains(link) else {
             findings.error(
@@ -44,8 +48,8 @@ extension StackLoader {
         var (source, sourcePath) = (services, path)
         if let file = extends["file"], let text = file.string {
             sourcePath = FilePath.resolve(text, from: context.directory, home: options.home)
-            guard let tree = extendedTree(sourcePath, shownAs: text, file, place, context) else { return nil }
-            source = Dictionary((tree["services"]?.entries ?? []).map { ($0.key, $0.value) }) { first, _ in first }
+            guard let other = extendedFile(sourcePath, shownAs: text, file, place, context) else { return nil }
+            source = other
         }
         var inner = context
         if sourcePath != path { inner.directory = FilePath.directory(of: sourcePath) }
@@ -53,23 +57,24 @@ extension StackLoader {
             findings.error(at: extends.position, path: place, "there is no service \(base) in \(sourcePath)")
             return nil
         }
-        guard let below = extended(base, source, sourcePath, chain + [link], inner) else { return nil }
+        guard let below = member(base, source, sourcePath, chain + [link], inner),
+            budget.spend(inheritance.members[below].extent, at: extends.position)
+        else { return nil }
         var own = service
         own["extends"] = nil
-        let result = Merge(dialect: .specification).service(below.withoutDirectives, own)
-        extendedServices[link] = result
-        return result
+        return inheritance.add(own, named: name, in: path, extending: below)
     }
 
-    private mutating func extendedTree(
+    /// The services of a file that `extends` names.
+    private mutating func extendedFile(
         _ path: String, shownAs name: String, _ file: Value, _ place: String, _ context: FileContext
-    ) -> Value? {
-        if let known = extendedTrees[path] { return known }
+    ) -> EntryTable? {
+        if let known = extendedFiles[path] { return known }
         guard isAllowed(path, file, place) else { return nil }
         var inner = context
         inner.directory = FilePath.directory(of: path)
-        let result = parsedAndChecked(path, shownAs: name, file, inner)
-        extendedTrees[path] = .some(result)
+        let result = parsedAndChecked(path, shownAs: name, file, inner).map { EntryTable($0["services"]) }
+        extendedFiles[path] = .some(result)
         return result
     }
 
@@ -113,11 +118,17 @@ extension StackLoader {
                 "more than \(StackLimits.chainMax) files include each other")
             return tree
         }
+        var sections = References.sections.reduce(into: [String: EntryTable]()) { $0[$1] = EntryTable(tree[$1]) }
         for (index, include) in includes.enumerated() {
             let place = "include.\(index)"
             guard let other = includedTree(include, place, path, context) else { continue }
-            add(other, to: &tree, place)
+            for section in References.sections {
+                guard let incoming = other[section]?.entries else { continue }
+                if tree[section] == nil { tree[section] = Value(.map([]), at: other.position) }
+                add(incoming, to: &sections[section, default: EntryTable()], section, place)
+            }
         }
+        for (section, table) in sections where !table.entries.isEmpty { tree[section]?.content = .map(table.entries) }
         return tree
     }
 
@@ -127,12 +138,7 @@ extension StackLoader {
         let names = include["path"]?.list ?? []
         let paths = names.map { FilePath.resolve($0.string ?? "", from: context.directory, home: options.home) }
         guard let first = paths.first else { return nil }
-        includesLeft -= paths.count
-        guard includesLeft >= 0 else {
-            findings.error(
-                at: include.position, path: place, "files are included more than \(StackLimits.includesMax) times")
-            return nil
-        }
+        guard budget.spend(paths.count, on: .includes, at: include.position) else { return nil }
         var inner = context
         (inner.directory, inner.chain) = (FilePath.directory(of: first), context.chain + [path])
         if let directory = include["project_directory"]?.string {
@@ -152,27 +158,22 @@ extension StackLoader {
             guard let tree = tree(path, shownAs: name.string ?? path, at: name.position, inner) else { return nil }
             merged = merged.map { Merge(dialect: .specification).files($0, tree) } ?? tree
         }
-        guard var result = merged?.withoutDirectives else { return nil }
+        guard !budget.isExhausted, var result = merged?.withoutDirectives else { return nil }
         resolveEnvironment(&result, inner)
         return result
     }
 
-    private mutating func add(_ other: Value, to tree: inout Value, _ place: String) {
-        for section in ["services", "networks", "volumes", "secrets", "configs"] {
-            guard let incoming = other[section]?.entries else { continue }
-            var own = tree[section] ?? Value(.map([]), at: other.position)
-            for entry in incoming {
-                if let existing = own[entry.key] {
-                    if !existing.hasSameContent(as: entry.value) {
-                        findings.error(
-                            at: existing.position, path: "\(section).\(entry.key)",
-                            "conflicts with what \(place) brings from \(entry.keyPosition)")
-                    }
-                    continue
-                }
-                own.content = .map((own.entries ?? []) + [entry])
+    private mutating func add(_ incoming: [Value.Entry], to own: inout EntryTable, _ section: String, _ place: String) {
+        for entry in incoming {
+            guard let existing = own[entry.key] else {
+                own.set(entry)
+                continue
             }
-            tree[section] = own
+            if !existing.hasSameContent(as: entry.value) {
+                findings.error(
+                    at: existing.position, path: "\(section).\(entry.key)",
+                    "conflicts with what \(place) brings from \(entry.keyPosition)")
+            }
         }
     }
 }

@@ -32,12 +32,15 @@ extension StackLoader {
     /// Docker finishes the objects of each file, too; where files are merged deeply, an earlier one's `external` may
     /// still be taken back.
     mutating func normalizeObjects(_ tree: inout Value, _ context: FileContext) {
-        for service in tree["services"]?.entries ?? [] where !isDocker {
-            guard let file = service.value[OptionExtension.key]?[MeshSettings.key]?["config"]?.string,
-                MeshSettings.isFile(file)
-            else { continue }
-            tree["services"]?[service.key]?[OptionExtension.key]?[MeshSettings.key]?["config"]?.content =
-                .string(FilePath.resolve(file, from: context.directory, home: options.home))
+        if !isDocker, var services = tree["services"]?.entries {
+            for index in services.indices {
+                guard let file = services[index].value[OptionExtension.key]?[MeshSettings.key]?["config"]?.string,
+                    MeshSettings.isFile(file)
+                else { continue }
+                services[index].value[OptionExtension.key]?[MeshSettings.key]?["config"]?.content =
+                    .string(FilePath.resolve(file, from: context.directory, home: options.home))
+            }
+            tree["services"]?.content = .map(services)
         }
         forEachObject(&tree) { loader, object, place in
             let isExternal = loader.isDocker && loader.finish(&object, place)
@@ -134,9 +137,12 @@ extension StackLoader {
                 file.string.map { (FilePath.resolve($0, from: base, home: options.home), file.position) }
             } ?? [(FilePath.join(context.directory, ".env"), nil)]
         for (path, position) in named {
+            guard context.dotenvPaths.insert(path).inserted || position != nil else { continue }
             guard let bytes = position == nil ? implicitDotenv(path) : variableBytes(path, shownAs: path, at: position)
             else { continue }
-            let reading = EnvironmentFile.dotenv(bytes, variables: context.variables)
+            guard budget.spend(bytes.count, on: .text, at: position ?? Position(file: path)) else { return }
+            let reading = EnvironmentFile.dotenv(bytes, variables: context.variables, budget: budget)
+            budget.locate(at: Position(file: path))
             // Docker reads no `.env`, so one that nobody named must not stop a deployment.
             findings.add(
                 position == nil
@@ -169,7 +175,7 @@ extension StackLoader {
     }
 
     /// The bytes of a file of variables, which is read and counted once.
-    private mutating func variableBytes(
+    mutating func variableBytes(
         _ path: String, shownAs name: String, at position: Position?, _ place: String = ""
     ) -> [UInt8]? {
         if let known = variableFileBytes[path] { return known }
@@ -226,111 +232,5 @@ extension StackLoader {
                 .overriddenProjectName(isUsed: true), at: name.position, path: "name",
                 "is overridden by \(variable)=\(given); unset it to use the name \(own)")
         }
-    }
-
-    /// Reads each service's `env_file` and gives names without a value the environment's.
-    mutating func resolveEnvironment(_ tree: inout Value, _ context: FileContext) {
-        guard var services = tree["services"], let entries = services.entries else { return }
-        var result: [Value.Entry] = []
-        for var entry in entries {
-            if entry.value.entries != nil {
-                resolveEnvironment(of: &entry.value, "services.\(entry.key)", context)
-            }
-            result.append(entry)
-        }
-        services.content = .map(result)
-        tree["services"] = services
-    }
-
-    private mutating func resolveEnvironment(of service: inout Value, _ path: String, _ context: FileContext) {
-        var merged: [Value.Entry] = []
-        var places: [String: Int] = [:]
-        func set(_ entry: Value.Entry) {
-            if let place = places[entry.key] {
-                merged[place] = entry
-            } else {
-                places[entry.key] = merged.count
-                merged.append(entry)
-            }
-        }
-        for file in service["env_file"]?.list ?? [] {
-            for (name, value) in envFile(file, "\(path).env_file", context) {
-                if value == nil { noteUse(of: [name], context) }
-                guard let value = value ?? context.variables[name] else { continue }
-                set(
-                    Value.Entry(
-                        key: name, keyPosition: file.position, value: Value(.string(value), at: file.position)))
-            }
-        }
-        readLabelFiles(of: &service, path, context)
-        guard service["environment"] != nil || !merged.isEmpty else { return }
-        for var entry in service["environment"]?.entries ?? [] {
-            let isOpen = entry.value.isNull || (isDocker && entry.value.string == "")
-            if isOpen { noteAsked(entry.key) }
-            if isOpen, entry.value.directive == nil, let value = context.variables[entry.key] {
-                entry.value.content = .string(value)
-                noteUse(of: [entry.key], context)
-            } else if !isDocker, entry.value.string == "", options.environment[entry.key]?.isEmpty == false {
-                findings.warn(
-                    .emptyVariable, at: entry.keyPosition, path: "\(path).environment.\(entry.key)",
-                    "stays empty, where docker stack deploy takes the value from the shell; write ${\(entry.key)} "
-                        + "for that")
-            }
-            set(entry)
-        }
-        let position = service["environment"]?.position ?? service.position
-        service["environment"] = Value(.map(merged), at: position)
-    }
-
-    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry] {
-        guard let name = file.string ?? file["path"]?.string else { return [] }
-        let full = FilePath.resolve(name, from: context.directory, home: options.home)
-        if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }
-        guard let bytes = variableBytes(full, shownAs: name, at: file.position, isDocker ? "" : path) else { return [] }
-        let format: VariableFile.Format =
-            file.entries == nil ? .automatic : file["format"]?.string == "raw" ? .raw : .dotenv
-        // An included service has been resolved already, with the variables of its own project.
-        let use = "\(path) \(file.position) \(full)"
-        if let known = includedVariables[use], known.depth > context.chain.count { return known.entries }
-        var isWithinLimits: Bool {
-            fileVariables.bytes <= StackLimits.fileVariableBytesMax
-                && fileVariables.count <= StackLimits.fileVariablesMax
-        }
-        guard isWithinLimits else { return [] }
-        let key = "\(format) \(full)"
-        let read: VariableFile
-        if let known = variableFiles[key], known.variables == context.variables {
-            read = known.file
-        } else {
-            read = VariableFile(
-                bytes, path: full, format: format, dialect: options.dialect, variables: context.variables)
-            variableFiles[key] = (context.variables, read)
-            findings.add(read.diagnostics)
-            if let remark = read.remark { findings.warn(remark.kind, at: file.position, path: path, remark.text) }
-        }
-        noteUse(of: read.used, context)
-        if !context.chain.isEmpty { includedVariables[use] = (context.chain.count, read.entries) }
-        fileVariables.count += read.entries.count
-        fileVariables.bytes += read.entries.reduce(0) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) }
-        if !isWithinLimits {
-            findings.error(
-                at: file.position, path: path,
-                "the services together get more than \(StackLimits.fileVariablesMax) variables or "
-                    + "\(StackLimits.fileVariableBytesMax) bytes from files")
-        }
-        return read.entries
-    }
-
-    /// Labels of files stand below those of `labels`.
-    private mutating func readLabelFiles(of service: inout Value, _ path: String, _ context: FileContext) {
-        guard !isDocker, let names = service["label_file"]?.list else { return }
-        var labels = Value(.map([]), at: service.position)
-        for name in names {
-            for (label, value) in envFile(name, "\(path).label_file", context) {
-                labels[label] = Value(.string(value ?? ""), at: name.position)
-            }
-        }
-        for entry in service["labels"]?.entries ?? [] { labels[entry.key] = entry.value }
-        service["labels"] = labels
     }
 }

@@ -10,16 +10,14 @@ package struct StackLoader {
     var ignoredOptions: Set<String> = []
     var deprecatedOptions: [String: String] = [:]
     private var pathsRead: Set<String> = []
-    private var bytesLeft = StackLimits.totalBytesMax
-    var includesLeft = StackLimits.includesMax
+    private var oversizedPaths: Set<String> = []
+    let budget = StackBudget()
     /// The contents of files of variables, by path.
     var variableFileBytes: [String: [UInt8]] = [:]
     /// The same files parsed, by format and path, with the variables that they could refer to.
     var variableFiles: [String: (variables: [String: String], file: VariableFile)] = [:]
     /// What a service of an included file got from a file of variables, and how deep it was included.
     var includedVariables: [String: (depth: Int, entries: [EnvironmentFile.Entry])] = [:]
-    /// What services have got from files of variables so far.
-    var fileVariables = (count: 0, bytes: 0)
     /// The variables that were used, by the path of the `.env` file that they came from.
     var usedFromFiles: [String: Set<String>] = [:]
     var askedVariables: [String: VariableUse] = [:]
@@ -27,10 +25,9 @@ package struct StackLoader {
     /// What the files name, section by section, usable or not; nil once a file could not be read, whose names nobody
     /// knows.
     var names: [String: Set<String>]? = [:]
-    /// Files that `extends` names, by path.
-    var extendedTrees: [String: Value?] = [:]
-    /// Services whose `extends` is done, by file and name.
-    var extendedServices: [String: Value] = [:]
+    /// The services of the files that `extends` names, by path.
+    var extendedFiles: [String: EntryTable?] = [:]
+    var inheritance = Inheritance()
 
     private init(_ options: StackOptions, _ files: any StackFiles, directory: String) {
         (self.options, self.files, self.directory) = (options, files, directory)
@@ -80,6 +77,7 @@ package struct StackLoader {
             if loader.isDocker { loader.checkVersions(tree, &minor) }
             merged = merged.map { Merge(dialect: options.dialect).files($0, tree) } ?? tree
         }
+        try loader.budget.check()
         if loader.isDocker || merged == nil { try loader.findings.check() }
         guard var document = merged else {
             throw StackFileErrors([Diagnostic(.error, at: nil, "no stack file was read")])
@@ -88,7 +86,7 @@ package struct StackLoader {
         let written: Value = document
         if !loader.isDocker {
             loader.findings.isFollowing = true
-            document = loader.finished(document, context)
+            document = try loader.finished(document, context)
             loader.noteOverridden(name: givenName, of: written)
         } else {
             loader.findings.add(OptionExtension.warningsForDocker(document))
@@ -126,32 +124,31 @@ package struct StackLoader {
         var chain: [String]
         /// The `.env` file that a variable came from, by its name.
         var origins: [String: String] = [:]
+        /// The `.env` files that `variables` has all of.
+        var dotenvPaths: Set<String> = []
     }
 
     /// The bytes of a file; nil when it cannot be read, which is noted.
     mutating func bytes(_ path: String, shownAs name: String, at position: Position?, _ place: String = "")
         -> [UInt8]?
     {
-        pathsRead.insert(path)
-        guard pathsRead.count <= StackLimits.filesMax else {
-            findings.error(at: position, path: place, "more than \(StackLimits.filesMax) files are named")
-            return nil
+        guard budget.spend(pathsRead.insert(path).inserted ? 1 : 0, on: .files, at: position) else { return nil }
+        if !oversizedPaths.contains(path) {
+            let bytes: [UInt8]
+            do throws(SwarmError) {
+                bytes = try files.read(path, atMost: StackLimits.fileBytesMax)
+            } catch {
+                findings.error(at: position, path: place, error.description)
+                return nil
+            }
+            guard budget.spend(bytes.count, on: .fileBytes, at: position) else { return nil }
+            if bytes.count <= StackLimits.fileBytesMax { return bytes }
+            oversizedPaths.insert(path)
         }
-        let bytes: [UInt8]
-        do throws(SwarmError) {
-            bytes = try files.read(path, atMost: StackLimits.fileBytesMax)
-        } catch {
-            findings.error(at: position, path: place, error.description)
-            return nil
-        }
-        if bytes.count <= StackLimits.fileBytesMax { bytesLeft -= bytes.count }
-        guard bytes.count <= StackLimits.fileBytesMax, bytesLeft >= 0 else {
-            let limit = bytesLeft < 0 ? "the files together" : "the file \(name)"
-            let most = bytesLeft < 0 ? StackLimits.totalBytesMax : StackLimits.fileBytesMax
-            findings.error(at: position, path: place, "\(limit) is too large: at most \(most) bytes are read")
-            return nil
-        }
-        return bytes
+        findings.error(
+            at: position, path: place,
+            "the file \(name) is too large: at most \(StackLimits.fileBytesMax) bytes are read; split it")
+        return nil
     }
 
     /// A file's tree, checked, in canonical form, with its includes and extensions put in; nil when it has errors
@@ -197,8 +194,10 @@ package struct StackLoader {
                     at: document?.position ?? Position(file: name), "top-level object must be a mapping")
                 return nil
             }
-            return document
+            return budget.spend(Extent(of: document), at: position ?? document.position) ? document : nil
         } catch {
+            // A file that fails has cost as much as one that is read, and may be included again.
+            budget.spend(error.valueCount, on: .values, at: error.position)
             findings.error(at: error.position, isDocker ? "yaml: \(error.message)" : error.message)
             return nil
         }
@@ -209,14 +208,14 @@ package struct StackLoader {
         guard let minor = minorVersion(raw) else { return nil }
         var checker = Checker(
             options, minorVersion: minor, directory: context.directory, projectDirectory: directory,
-            variables: context.variables)
+            variables: context.variables, budget: budget)
         let tree = checker.check(raw, .object(TopShape.object), Path())
         findings.add(checker.findings.diagnostics)
         noteUse(of: checker.usedVariables, context)
         askedVariables.merge(checker.interpolation.asked, uniquingKeysWith: VariableUse.merged)
         ignoredOptions.formUnion(checker.ignoredOptions)
         deprecatedOptions.merge(checker.deprecatedOptions) { first, _ in first }
-        guard var tree else { return nil }
+        guard var tree, !budget.isExhausted else { return nil }
         normalizeObjects(&tree, context)
         return tree
     }
@@ -267,7 +266,7 @@ package struct StackLoader {
     // MARK: The specification's last steps
 
     /// What is done once with all files merged.
-    private mutating func finished(_ document: Value, _ context: FileContext) -> Value {
+    private mutating func finished(_ document: Value, _ context: FileContext) throws(StackFileErrors) -> Value {
         var document = document.withoutDirectives
         finishObjects(&document)
         if document["services"]?.entries?.contains(where: { $0.value["profiles"] != nil }) == true {
@@ -280,6 +279,7 @@ package struct StackLoader {
         noteUse(of: contents.compactMap { $0.value["environment"]?.string }, context)
         for name in contents.compactMap({ $0.value["environment"]?.string }) { noteAsked(name, isRequired: true) }
         resolveEnvironment(&document, context)
+        try budget.check()
         References.check(document, dropped, named: findings.hasErrors ? names : [:], &findings)
         if options.interpolates {
             let stack: String? = options.stack

@@ -19,8 +19,14 @@ struct VariableFile {
     private(set) var remark: (kind: WarningKind, text: String)?
     /// Variables that the values were made from.
     private(set) var used: Set<String> = []
+    /// Of the names and values.
+    private(set) var entryBytes = 0
 
-    init(_ bytes: [UInt8], path: String, format: Format, dialect: Dialect, variables: [String: String]) {
+    init(
+        _ bytes: [UInt8], path: String, format: Format, dialect: Dialect, variables: [String: String],
+        budget: StackBudget = StackBudget()
+    ) {
+        defer { entryBytes = entries.reduce(0) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) } }
         var refusedLine: Int?
         if format != .dotenv {
             let file = UserText(bytes, name: path)
@@ -49,7 +55,7 @@ struct VariableFile {
                 refusedLine = error.line
             }
         }
-        let reading = EnvironmentFile.dotenv(bytes, variables: variables)
+        let reading = EnvironmentFile.dotenv(bytes, variables: variables, budget: budget)
         (entries, used) = (reading.entries, reading.used)
         diagnostics = Self.errors(reading.problems, path: path)
         diagnostics += Self.warnings(reading.warnings, path: path)

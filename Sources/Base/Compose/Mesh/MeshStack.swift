@@ -78,7 +78,7 @@ struct MeshStack {
         if service.option("external.addresses") != nil {
             reasons.append("needs tasks, and outside endpoints have none")
         }
-        if !document.hasOwnNamespace(service) {
+        if !service.hasOwnNamespace(among: EntryTable(document["networks"])) {
             reasons.append("cannot be used on the networks host and none; use an overlay network")
         }
         for option in ["failover", "peer.share"] where mesh.port != nil && service.option(option) != nil {

@@ -82,6 +82,8 @@ struct YAMLWriter {
 
 /// How a text is quoted.
 enum ScalarStyle {
+    private static let blockIndentMax = 40
+
     /// What an emitter must know of a text; the names are YAML's.
     private struct Analysis {
         var blockIndicators = false
@@ -102,6 +104,8 @@ enum ScalarStyle {
     static func write(_ text: String, isKey: Bool, indent: Int, isLikeGo: Bool) -> String {
         let analysis = analyze(text)
         if text.unicodeScalars.contains("\n") {
+            // A block repeats its indentation on every line.
+            if indent > blockIndentMax { return double(text) }
             if isKey || !analysis.allowsBlock || (analysis.leadingBreak && !isLikeGo) { return double(text) }
             return literal(text, indent: indent)
         }
@@ -150,7 +154,8 @@ enum ScalarStyle {
     }
 
     private static func isBreak(_ scalar: UnicodeScalar) -> Bool {
-        ["\n", "\r", "\u{85}", "\u{2028}", "\u{2029}"].contains(scalar)
+        let code = scalar.value
+        return code == 0x0a || code == 0x0d || code == 0x85 || code == 0x2028 || code == 0x2029
     }
 
     /// What go-yaml writes as it is.

@@ -8,28 +8,31 @@ struct SidecarKeys {
     ]
     private static let counted: String = "has its partner's replicas and mode; remove this key, or set the same on"
 
-    private let document: Value
+    private let networks: EntryTable
     private var services: [String: Value] = [:]
     /// The partner's key, by the key of each service that asks for one.
     private(set) var partners: [String: String] = [:]
+    /// The sidecars that start first, by their partner's key.
+    private var earlySidecars: [String: [String]] = [:]
 
     /// Without the stack's name, any prefix may be that of a partner's full name.
     init(_ document: Value, stack: String?) {
-        self.document = document
+        networks = EntryTable(document["networks"])
         let entries: [Value.Entry] = document["services"]?.entries ?? []
         for entry in entries {
             partners[entry.key] = entry.value.option("sidecar.of")?.string ?? Self.networkOwner(of: entry.value)
         }
         guard !partners.isEmpty else { return }
         for entry in entries { services[entry.key] = entry.value }
+        var places: [String: Int] = [:]
+        for (place, entry) in entries.enumerated().reversed() {
+            if let container = entry.value["container_name"]?.string { places["container:" + container] = place }
+            places["\(stack ?? "")_\(entry.key)"] = place
+        }
         for (key, name) in partners where services[name] == nil {
-            let own: Value.Entry? = entries.first { entry in
-                if let container = entry.value["container_name"]?.string, name == "container:" + container {
-                    return true
-                }
-                return stack.map { name == "\($0)_\(entry.key)" } ?? name.hasSuffix("_" + entry.key)
-            }
-            partners[key] = own?.key ?? name
+            let end = name.suffix(stack == nil ? YAMLLimits.pathBytesMax : 0)
+            let endings = end.indices.filter { end[$0] == "_" }.map { String(end[$0...]) }
+            partners[key] = ([name] + endings).compactMap { places[$0] }.min().map { entries[$0].key } ?? name
         }
         // To join the network of a service that has joined another's is to join that one.
         let named: [String: String] = partners
@@ -37,6 +40,7 @@ struct SidecarKeys {
             let chain: [String] = Array(sequence(first: key) { named[$0] }.prefix(SidecarRules.maximumCount + 1))
             if let last = chain.last, named[last] == nil { partners[key] = last }
         }
+        for (key, partner) in partners where isFirst(key) { earlySidecars[partner, default: []].append(key) }
     }
 
     /// The `NAME` of `network_mode: service:NAME`, or all of `container:NAME`.
@@ -108,7 +112,7 @@ struct SidecarKeys {
                 : "\(partner) is a sidecar itself; name its partner \(next)"
         }
         if other.option("external.addresses") != nil { return "\(partner) has outside endpoints in place of tasks" }
-        if !document.hasOwnNamespace(other) { return "\(partner) is on the network host or none" }
+        if !other.hasOwnNamespace(among: networks) { return "\(partner) is on the network host or none" }
         if let service = services[key], service.option("sidecar.of") != nil, service["network_mode"] != nil,
             Self.networkOwner(of: service) != partner
         {
@@ -131,7 +135,7 @@ struct SidecarKeys {
         var (open, seen): ([String], Set<String>) = (dependencies(sidecar).filter { $0 != partner }, [])
         while let key = open.popLast() {
             guard seen.insert(key).inserted else { continue }
-            open += dependencies(key) + partners.filter { $0.value == key && isFirst($0.key) }.map(\.key)
+            open += dependencies(key) + earlySidecars[key, default: []]
             if let own = partners[key] { open.append(own) }
         }
         return seen.contains(partner)
@@ -142,11 +146,9 @@ extension Value {
     /// A service's option, once `x-swarmd` has become labels.
     func option(_ key: String) -> Value? { self["deploy"]?["labels"]?[ServiceOptionTable.prefix + key] }
 
-    /// Whether a service of this document has a network namespace that it can share.
-    func hasOwnNamespace(_ service: Value) -> Bool {
-        let names: [String] = (service["networks"]?.entries ?? []).compactMap {
-            self["networks"]?[$0.key]?["name"]?.string
-        }
-        return !names.contains("host") && !names.contains("none") && service["network_mode"]?.string != "none"
+    /// Whether this service has a network namespace that it can share.
+    func hasOwnNamespace(among networks: EntryTable) -> Bool {
+        let names: [String] = (self["networks"]?.entries ?? []).compactMap { networks[$0.key]?["name"]?.string }
+        return !names.contains("host") && !names.contains("none") && self["network_mode"]?.string != "none"
     }
 }

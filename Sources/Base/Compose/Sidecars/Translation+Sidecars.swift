@@ -53,7 +53,7 @@ extension Translation {
     /// Warns of a `depends_on` between the two that contradicts their order.
     private mutating func noteOrder(of sidecar: String, _ order: SidecarOrder, _ partner: String) {
         let (early, late): (String, String) = order == .first ? (sidecar, partner) : (partner, sidecar)
-        guard let list = project.document["services"]?[early]?["depends_on"], Dependencies.mapping(list)[late] != nil
+        guard let list = definitions["services", early]?["depends_on"], Dependencies.mapping(list)[late] != nil
         else { return }
         findings.warn(
             .sidecarOrder, at: list.position, path: "services.\(early).depends_on",

@@ -67,11 +67,16 @@ extension Project {
         variableBytes: (String, String) -> [UInt8] = { Array($1.utf8) }
     ) -> (builds: [StackBuild], warnings: [Diagnostic]) {
         var (builds, findings): ([StackBuild], Findings) = ([], Findings())
-        for entry in (document["services"]?.entries ?? []).sorted(by: { $0.key < $1.key }) {
+        var services = EntryTable(document["services"])
+        let (networks, privateFiles) = (EntryTable(document["networks"]), privateFiles)
+        for var entry in services.entries.sorted(by: { $0.key < $1.key }) {
             guard let value = entry.value["build"], value.entries != nil else { continue }
             let given = entry.value["image"]?.string ?? ""
             let image = given.isEmpty ? "\(stack)_\(entry.key)".lowercased() : given
-            if given.isEmpty { document["services"]?[entry.key]?["image"] = Value(.string(image), at: value.position) }
+            if given.isEmpty {
+                entry.value["image"] = Value(.string(image), at: value.position)
+                services.set(entry)
+            }
             if image.contains("@") {
                 findings.error(
                     at: entry.value.keyPosition("image"), path: "services.\(entry.key).image",
@@ -79,13 +84,14 @@ extension Project {
             }
             var build = StackBuild(entry.key, value, variables, &findings)
             (build.options.names, build.options.stack, build.options.movesTags) = ([image], stack, false)
-            if case .named(let key) = build.options.network, let network = document["networks"]?[key] {
+            if case .named(let key) = build.options.network, let network = networks[key] {
                 build.options.network = .named(network["name"]?.string ?? "\(stack)_\(key)")
             }
             build.privateFiles = privateFiles
             addSecrets(value["secrets"], to: &build, from: files, variableBytes, &findings)
             builds.append(build)
         }
+        document["services"]?.content = .map(services.entries)
         errors += findings.errors
         return (builds, findings.warnings)
     }

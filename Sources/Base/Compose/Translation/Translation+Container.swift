@@ -140,7 +140,7 @@ extension Translation {
         }
         var credentials = CredentialSpec(file: file, registry: registry)
         if let config {
-            guard let object = project.document["configs"]?[config] else {
+            guard let object = definitions["configs", config] else {
                 return refuse(key, value["config"], "credential_spec.config", "undefined config \"\(config)\"")
             }
             // The engine wants the config's identifier, which a deployment puts in by this name.
@@ -167,7 +167,7 @@ extension Translation {
         let references = (value?.list ?? []).map { item in
             let source = item["source"]?.string ?? ""
             return SecretReference(
-                secretID: "", secretName: name(project.document["secrets"]?[source], key: source), file: file(item))
+                secretID: "", secretName: name(definitions["secrets", source], key: source), file: file(item))
         }
         return references.isEmpty ? nil : stablySorted(references, by: \.secretName)
     }
@@ -176,7 +176,7 @@ extension Translation {
         let references = (value?.list ?? []).map { item in
             let source = item["source"]?.string ?? ""
             return ConfigReference(
-                configID: "", configName: name(project.document["configs"]?[source], key: source), file: file(item))
+                configID: "", configName: name(definitions["configs", source], key: source), file: file(item))
         }
         return references.isEmpty ? nil : stablySorted(references, by: \.configName)
     }
@@ -187,14 +187,14 @@ extension Translation {
 
     func attachments(_ entry: Value.Entry) -> [NetworkAttachmentConfig] {
         let named = entry.value["networks"]?.entries ?? []
-        let networks = project.document["networks"]
         guard !named.isEmpty else {
             return [
-                NetworkAttachmentConfig(target: name(networks?["default"], key: "default"), aliases: [entry.key])
+                NetworkAttachmentConfig(
+                    target: name(definitions["networks", "default"], key: "default"), aliases: [entry.key])
             ]
         }
         let attachments = named.map { attachment in
-            let target = name(networks?[attachment.key], key: attachment.key)
+            let target = name(definitions["networks", attachment.key], key: attachment.key)
             var aliases = list(attachment.value["aliases"])
             // Names that mean networks of each node rather than the swarm's have no names resolved in them.
             if !["host", "bridge", "none", "default"].contains(target) { aliases.append(entry.key) }

@@ -53,7 +53,7 @@ extension Translation {
                 return nil
             }
             if type == "cluster", let source, !source.hasPrefix("group:") {
-                mount.source = name(project.document["volumes"]?[source], key: source)
+                mount.source = name(definitions["volumes", source], key: source)
             }
         default:
             refuse(key, item, path, "volume type must be volume, bind, tmpfs, npipe, or cluster")
@@ -64,8 +64,7 @@ extension Translation {
 
     /// Whether options of another type of mount are absent.
     private mutating func areOptionsFitting(_ key: String, _ item: Value, _ type: String, _ path: String) -> Bool {
-        for options in ["bind", "volume", "tmpfs"] where options != type && item[options] != nil && type != "image"
-        {
+        for options in ["bind", "volume", "tmpfs"] where options != type && item[options] != nil && type != "image" {
             // Docker lets `volume` options stand at a cluster volume.
             if type == "cluster" && options == "volume" && !isDocker { continue }
             refuse(
@@ -78,7 +77,7 @@ extension Translation {
     private func volume(_ item: Value, _ mount: Mount) -> Mount {
         guard let source = mount.source else { return mount }
         var mount = mount
-        let volume = project.document["volumes"]?[source]
+        let volume = definitions["volumes", source]
         mount.source = name(volume, key: source)
         var options = VolumeOptions()
         options.noCopy = item["volume"]?["nocopy"]?.bool == true ? true : nil
@@ -100,7 +99,7 @@ extension Translation {
         }
         var mount = Mount(type: "tmpfs", target: target)
         guard parts.count == 2 else { return mount }
-        var options = TmpfsOptions()
+        var (options, others) = (TmpfsOptions(), [[String]]())
         for option in parts[1].split(separator: ",") {
             let pair = option.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
             switch pair[0] {
@@ -118,9 +117,10 @@ extension Translation {
                 options.mode = mode
             case "ro": mount.readOnly = true
             case "rw": mount.readOnly = nil
-            default: options.options = (options.options ?? []) + [pair]
+            default: others.append(pair)
             }
         }
+        if !others.isEmpty { options.options = others }
         if options != TmpfsOptions() { mount.tmpfsOptions = options }
         return mount
     }

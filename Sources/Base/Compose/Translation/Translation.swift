@@ -5,9 +5,12 @@ import SwarmModel
 struct Translation {
     private(set) var project: Project
     let sidecars: SidecarKeys
+    let definitions: Definitions
     let namespace: String
     let files: any StackFiles
     var findings: Findings
+    /// The files of secrets and configs, by path.
+    var contents: [String: Result<[UInt8], SwarmError>] = [:]
 
     init(_ project: Project, stack: String, files: any StackFiles) throws(StackFileErrors) {
         var name = Substring(stack)
@@ -25,6 +28,7 @@ struct Translation {
             findings.add(mesh.diagnostics)
         }
         sidecars = SidecarKeys(document, stack: String(name))
+        definitions = Definitions(document)
         self.project.document = document
     }
 
@@ -32,6 +36,7 @@ struct Translation {
 
     mutating func run() throws(StackFileErrors) -> StackSpecs {
         var specs = StackSpecs(namespace: namespace)
+        try payForCopies()
         if isDocker { References.checkServices(project.document, &findings) }
         addNetworks(to: &specs)
         addSecrets(to: &specs)
@@ -110,9 +115,8 @@ struct Translation {
             let names = (service.value["networks"]?.entries ?? []).map(\.key)
             used.formUnion(names.isEmpty ? ["default"] : names)
         }
-        let networks = project.document["networks"]
         for key in used.sorted() {
-            let network = networks?[key]
+            let network = definitions["networks", key]
             if network == nil && key != "default" { continue }
             if isExternal(network) {
                 specs.externalNetworks.append(name(network, key: key))
@@ -212,7 +216,7 @@ struct Translation {
             // That nothing says what it holds has been told.
             if !isDocker && file.string == nil { return nil }
             do throws(SwarmError) {
-                (bytes, source) = (try files.read(file.string ?? "", atMost: limit), file)
+                (bytes, source) = (try contents(of: file.string ?? ""), file)
             } catch {
                 findings.error(at: file.position, path: isDocker ? "" : "\(path).file", error.description)
                 return nil

@@ -8,8 +8,18 @@ struct PortNotation {
 
     var address: String
     var proto: String
+    private let target: ClosedRange<Int>
+    private var published = 0...0
+
+    var count: Int { max(target.count, published.count) }
+
     /// In the order in which Docker's client lists them, which is by the target's text.
-    var ports: [Port]
+    var ports: [Port] {
+        guard target.count > 1 else { return published.map { Port(target: target.lowerBound, published: $0) } }
+        let shift = published.count > 1 ? published.lowerBound - target.lowerBound : nil
+        return target.map { (text: String($0), number: $0) }.sorted { $0.text < $1.text }
+            .map { port in Port(target: port.number, published: shift.map { port.number + $0 } ?? 0) }
+    }
 
     init?(_ text: String) {
         let halves = text.split(separator: "/", omittingEmptySubsequences: false)
@@ -23,22 +33,10 @@ struct PortNotation {
         var address = parts.joined(separator: ":")
         if address.hasPrefix("[") && address.hasSuffix("]") { address = String(address.dropFirst().dropLast()) }
         guard address.isEmpty || Self.isAddress(address) else { return nil }
-        self.address = address
-        if publishedText.isEmpty {
-            ports = target.map { Port(target: $0, published: 0) }
-        } else {
-            guard let published = Self.range(publishedText) else { return nil }
-            if target.count == published.count {
-                ports = zip(target, published).map { Port(target: $0, published: $1) }
-            } else if target.count == 1 {
-                ports = published.map { Port(target: target.lowerBound, published: $0) }
-            } else {
-                return nil
-            }
-        }
-        // Each text is made once: a range may stand for every port there is.
-        let keyed = ports.map { (text: String($0.target), port: $0) }
-        ports = keyed.sorted { ($0.text, $0.port.published) < ($1.text, $1.port.published) }.map(\.port)
+        (self.address, self.target) = (address, target)
+        guard !publishedText.isEmpty else { return }
+        guard let published = Self.range(publishedText), [1, published.count].contains(target.count) else { return nil }
+        self.published = published
     }
 
     /// `80` or `80-82`, at most 65,536 long by the size of a port.

@@ -4,36 +4,34 @@ enum ShellWords {
 
     static func scan(_ text: String) throws(Problem) -> (words: [String], hasComment: Bool) {
         var words: [String] = []
-        var word: String?
-        var quote: Character?
+        var (word, isInWord) = ("", false)
+        var quote: UnicodeScalar?
         var (isEscaped, isComment, hasComment) = (false, false, false)
-        for character in text.unicodeScalars.map(Character.init) {
-            let isSpace = [" ", "\t", "\n", "\r"].contains(character)
+        for scalar in text.unicodeScalars {
             if isComment {
-                isComment = character != "\n"
+                isComment = scalar != "\n"
             } else if isEscaped {
-                word = (word ?? "") + String(character)
+                word.unicodeScalars.append(scalar)
                 isEscaped = false
-            } else if character == "\\" && quote != "'" {
-                isEscaped = true
-                word = word ?? ""
+            } else if scalar == "\\" && quote != "'" {
+                (isEscaped, isInWord) = (true, true)
             } else if let open = quote {
-                if character == open { quote = nil } else { word = (word ?? "") + String(character) }
-            } else if character == "'" || character == "\"" {
-                quote = character
-                word = word ?? ""
-            } else if isSpace {
-                if let finished = word { words.append(finished) }
-                word = nil
-            } else if character == "#" && word == nil {
+                if scalar == open { quote = nil } else { word.unicodeScalars.append(scalar) }
+            } else if scalar == "'" || scalar == "\"" {
+                (quote, isInWord) = (scalar, true)
+            } else if scalar == " " || scalar == "\t" || scalar == "\n" || scalar == "\r" {
+                if isInWord { words.append(word) }
+                (word, isInWord) = ("", false)
+            } else if scalar == "#" && !isInWord {
                 (isComment, hasComment) = (true, true)
             } else {
-                word = (word ?? "") + String(character)
+                word.unicodeScalars.append(scalar)
+                isInWord = true
             }
         }
         if isEscaped { throw Problem(message: "EOF found after escape character") }
         if quote != nil { throw Problem(message: "EOF found when expecting closing quote") }
-        if let finished = word { words.append(finished) }
+        if isInWord { words.append(word) }
         return (words, hasComment)
     }
 }
