@@ -73,7 +73,7 @@ package struct BuildPlan: Sendable {
         for index in (0...target).reversed() where needed.contains(index) {
             try stages[index].from.checking { () throws(SwarmError) in try checkPlatform(stages[index].platform) }
             var sources: [(Source, Int)] = [(stages[index].base, stages[index].from.line)]
-            for instruction in try instructions(of: index, known) {
+            for instruction in try instructions(of: index, known, budget) {
                 try instruction.checking { () throws(SwarmError) in
                     let mounted = (instruction.flags["mount"] ?? []).compactMap(RunMount.from)
                     for word in (instruction.flags["from"] ?? []) + mounted where !word.isEmpty {
@@ -90,7 +90,9 @@ package struct BuildPlan: Sendable {
     }
 
     /// The triggers of the stage's base, and then its own instructions.
-    func instructions(of index: Int, _ known: [String: ImageDocument]) throws(SwarmError) -> [Instruction] {
+    func instructions(of index: Int, _ known: [String: ImageDocument], _ budget: ExpansionBudget) throws(SwarmError)
+        -> [Instruction]
+    {
         let stage = stages[index]
         let triggers: [String] =
             switch stage.base {
@@ -100,6 +102,10 @@ package struct BuildPlan: Sendable {
             }
         guard triggers.count <= Dockerfile.maximumInstructions else {
             throw stage.from.refusal("its base has more than \(Dockerfile.maximumInstructions) ONBUILD triggers")
+        }
+        // Each stage on this base reads them again.
+        try stage.from.checking { () throws(SwarmError) in
+            try budget.spend(ExpansionBudget.itemBytes * triggers.reduce(0) { $0 + $1.utf8.count })
         }
         return try triggers.map { trigger throws(SwarmError) in
             guard let file = try? Dockerfile(trigger), file.instructions.count == 1,

@@ -58,6 +58,13 @@ package struct ImageDocument: Sendable {
     var directory: String { settings["WorkingDir"]?.text ?? "" }
     var shell: [String] { settings["Shell"].strings.isEmpty ? ["/bin/sh", "-c"] : settings["Shell"].strings }
 
+    /// What a stage pays for starting from a copy of this.
+    var copiedBytes: Int {
+        environment.reduce(labels.count + ports.count + volumes.count) {
+            $0 + ExpansionBudget.itemBytes + $1.utf8.count
+        }
+    }
+
     /// Gives the image its layers, and the history of those that its base did not have.
     package mutating func record(_ changes: [Change], diffIDs all: [String]) {
         // Other tools refuse a history that names more or fewer layers than there are.

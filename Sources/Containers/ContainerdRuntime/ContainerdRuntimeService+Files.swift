@@ -56,8 +56,7 @@ extension UserLookup {
                     break
                 }
             }
-            guard isPlain, let data = FileManager.default.contents(atPath: whole) else { continue }
-            return String(decoding: data.prefix(1 << 20), as: UTF8.self)
+            if isPlain { return text(path, layer) }
         }
         return ""
     }

@@ -85,7 +85,7 @@ package final class BuildJob: Sendable {
 
     private func extract(_ fill: (ContextExtractor) async throws -> Void) async throws -> [String] {
         try makeContextFolder()
-        let extractor = ContextExtractor(root: contextFolder)
+        let extractor = ContextExtractor(root: contextFolder, controlFiles: ControlFile.names(for: options))
         try await fill(extractor)
         try await BlockingWork.run { extractor.finish() }
         guard let name = extractor.renamed else { return [] }

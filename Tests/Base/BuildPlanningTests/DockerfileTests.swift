@@ -75,6 +75,8 @@ struct DockerfileTests {
         ("FROM a\nHEALTHCHECK --interval=5 CMD b", "--interval must be a duration"),
         ("FROM a\nONBUILD FROM b", "cannot be a trigger"),
         ("FROM a\nENV A=0123456789\n" + String(repeating: "ENV A=$A$A$A$A\n", count: 20), "more than 16 MiB"),
+        ("FROM a\nEXPOSE " + String(repeating: "1-65535 ", count: 9), "more than 16 MiB"),
+        ("FROM a\n#" + String(repeating: "x", count: 1 << 20), "larger than 1024 KiB"),
         ("FROM a\n" + String(repeating: "USER b\n", count: 2000), "at most 2000 instructions"),
     ])
     func `a bad Dockerfile is refused with the reason`(text: String, reason: String) {

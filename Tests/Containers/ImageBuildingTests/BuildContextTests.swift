@@ -43,6 +43,16 @@ final class BuildContextTests {
         #expect(Files.names(in: folder + "/outside").isEmpty)
     }
 
+    @Test(arguments: ["Dockerfile", "./Containerfile", ".dockerignore", "Dockerfile.dockerignore"])
+    func `an oversized Dockerfile or ignore file is refused by its header`(name: String) throws {
+        func receiveHeader(_ name: String) throws {
+            try ContextExtractor(root: root, controlFiles: ControlFile.names(for: BuildOptions()))
+                .receive(TarEncoder.header(TarEntry(name: name, kind: .file, mode: 0o644, sizeBytes: 300 << 20)))
+        }
+        #expect(isRefused("larger than 1024 KiB") { try receiveHeader(name) })
+        try receiveHeader("other/" + name)
+    }
+
     @Test func `single files are checked like an archive's`() throws {
         var link = TarEntry(name: "up", kind: .symbolicLink)
         link.target = "../outside"

@@ -23,11 +23,12 @@ package struct Glob: Sendable {
 
     package init(_ pattern: String) {
         var rest = pattern.unicodeScalars[...]
+        let lastBracket = rest.lastIndex(of: "]")
         while var scalar = rest.popFirst() {
             switch scalar {
             case "*": tokens.append(.star)
             case "?": tokens.append(.one(of: [], isNegated: true))
-            case "[" where rest.contains("]"): tokens.append(Self.set(&rest))
+            case "[" where lastBracket.map { $0 >= rest.startIndex } == true: tokens.append(Self.set(&rest))
             default:
                 if scalar == "\\" { scalar = rest.popFirst() ?? scalar }
                 tokens.append(.one(of: [scalar.value...scalar.value], isNegated: false))

@@ -44,8 +44,10 @@ package struct IgnoreRules: Sendable {
                 if name == "..", !names.isEmpty { names.removeLast() } else { names.append(name) }
             }
             // `**.log` matches in every folder.
-            let parts = names.flatMap { name -> [Glob?] in
-                name == "**" ? [nil] : name.hasPrefix("**") ? [nil, Glob(String(name))] : [Glob(String(name))]
+            var parts: [Glob?] = []
+            for name in names {
+                if name.hasPrefix("**"), parts.isEmpty || parts[parts.count - 1] != nil { parts.append(nil) }
+                if name != "**" { parts.append(Glob(String(name))) }
             }
             guard !parts.isEmpty else { continue }
             rules.append(Rule(parts: parts, isException: isException))

@@ -27,11 +27,14 @@ package struct BuildSteps: Sendable {
             if case .stage(let parent) = stage.base {
                 (base, variables) = (finished[parent]?.image, finished[parent]?.expansion.variables)
             }
+            try stage.from.checking { () throws(SwarmError) in
+                try budget.spend((base?.copiedBytes ?? 0) + (variables?.count ?? 0))
+            }
             var reader = StageReader(
                 plan, index, base: base ?? ImageDocument(architecture: plan.architecture), variables: variables, budget)
             let from = stage.from.text.replacing(stage.from.arguments.firstField.field, with: Self.name(stage, plan))
             var steps: [BuildStep] = [BuildStep(line: stage.from.line, text: from)]
-            for instruction in try plan.instructions(of: index, images) {
+            for instruction in try plan.instructions(of: index, images, budget) {
                 let action = try instruction.checking { () throws(SwarmError) in
                     let action = try reader.read(instruction)
                     if case .run(let run) = action { try rights.check(run) }

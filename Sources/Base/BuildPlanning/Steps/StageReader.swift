@@ -11,6 +11,8 @@ struct StageReader {
     private(set) var declared: Set<String> = []
     private let plan: BuildPlan
     private let index: Int
+    /// The index of each name's first entry in the image's environment.
+    private var places: [String: Int] = [:]
     private var hasOwnCommand: Bool = false
 
     /// A stage that is built on another one inherits its `variables`, arguments included.
@@ -22,12 +24,15 @@ struct StageReader {
         if !image.environment.contains(where: { $0.assignment.name == "PATH" }) {
             image.environment.append(Self.defaultPath)
         }
-        for (name, value) in image.environment.map(\.assignment) { expansion.variables[name] = value ?? "" }
+        for (place, (name, value)) in image.environment.map(\.assignment).enumerated() {
+            expansion.variables[name] = value ?? ""
+            if value != nil, places[name] == nil { places[name] = place }
+        }
     }
 
     mutating func read(_ instruction: Instruction) throws(SwarmError) -> BuildStep.Action? {
-        // Each step may keep a copy of the variables.
-        try expansion.budget.spend(expansion.variables.count)
+        // Each step may keep a copy of the variables, the directory and the shell.
+        try expansion.budget.spend(expansion.variables.count + image.directory.utf8.count + image.shell.count)
         let text = instruction.arguments
         switch instruction.keyword {
         case "RUN": return .run(try RunStep(instruction, in: self))
@@ -37,7 +42,7 @@ struct StageReader {
             image.settings["WorkingDir"] = .string(path.hasPrefix("/") ? path : absolute(path))
             return absolute(".") == "/" ? nil : .makeFolder(.init(path: absolute("."), owner: image.user))
         case "ARG": try declare(instruction)
-        case "ENV": for (name, value) in try instruction.pairs(expansion) { try setVariable(name, value) }
+        case "ENV": for (name, value) in try instruction.pairs(expansion) { setVariable(name, value) }
         case "LABEL": for (name, value) in try instruction.pairs(expansion) { image.labels[name] = value }
         case "CMD":
             (image.settings["Cmd"], image.settings["ArgsEscaped"]) = (JSONValue(try command(text)), true)
@@ -82,6 +87,7 @@ struct StageReader {
         guard let word, !word.isEmpty else { return nil }
         var global = expansion
         global.variables = plan.globals
+        try expansion.budget.spend(plan.globals.count + expansion.variables.count)
         var local = global
         local.variables.merge(expansion.variables) { $1 }
         guard try local.expand(word) == global.expand(word) else {
@@ -99,12 +105,12 @@ struct StageReader {
         }
     }
 
-    private mutating func setVariable(_ name: String, _ value: String) throws(SwarmError) {
-        try expansion.budget.spend(image.environment.count)
+    private mutating func setVariable(_ name: String, _ value: String) {
         expansion.variables[name] = value
-        if let place = image.environment.firstIndex(where: { $0.utf8.starts(with: (name + "=").utf8) }) {
+        if let place = places[name] {
             image.environment[place] = name + "=" + value
         } else {
+            places[name] = image.environment.count
             image.environment.append(name + "=" + value)
         }
     }

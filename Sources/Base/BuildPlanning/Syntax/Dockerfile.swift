@@ -12,15 +12,16 @@ package struct Dockerfile: Sendable {
     private var markerCount: Int = 0
 
     package init(_ text: String) throws(SwarmError) {
+        try ControlFile.checkSize(text.utf8.count, of: "the Dockerfile")
         // A carriage return alone is part of its line, unless the file has no other line ends.
         let written = text.utf8.split(
             separator: text.utf8.contains(0x0A) ? 0x0A : 0x0D, omittingEmptySubsequences: false)
         let lines = written.map { String(decoding: $0.last == 0x0D ? $0.dropLast() : $0, as: UTF8.self) }
         try readDirectives(lines)
-        var rest = lines[...]
+        var (rest, ends) = (lines[...], Heredoc.Ends())
         while let (number, joined) = nextLine(&rest) {
             var instruction = try Instruction(joined, line: number, escape: escape)
-            try readHeredocs(of: &instruction, from: &rest)
+            try readHeredocs(of: &instruction, from: &rest, &ends)
             if !instruction.heredocs.isEmpty, written[number - 1].last == 0x0D {
                 warnings.append("line \(number): the here-document gets LF line ends, where BuildKit keeps CRLF")
             }
@@ -75,7 +76,9 @@ package struct Dockerfile: Sendable {
         return first.flatMap { joined.allSatisfy(\.isSpace) ? nil : ($0, joined.string) }
     }
 
-    private mutating func readHeredocs(of instruction: inout Instruction, from rest: inout ArraySlice<String>)
+    private mutating func readHeredocs(
+        of instruction: inout Instruction, from rest: inout ArraySlice<String>, _ ends: inout Heredoc.Ends
+    )
         throws(SwarmError)
     {
         var inner = instruction
@@ -93,7 +96,7 @@ package struct Dockerfile: Sendable {
             guard markerCount <= Self.maximumHeredocs else {
                 throw instruction.refusal("a Dockerfile can have at most \(Self.maximumHeredocs) here-documents")
             }
-            if document.read(from: &rest) {
+            if document.read(from: &rest, ends: &ends) {
                 instruction.heredocs.append(document)
             } else if !document.mayBeShift {
                 throw instruction.refusal("the here-document has no closing line \(document.name)")

@@ -2,12 +2,16 @@ import SwarmCore
 
 /// Bounds the time and memory of one Dockerfile, in which every line could double a value.
 final class ExpansionBudget {
+    /// What an item of a set, or a step of a pattern, costs. It takes as long as copying so many bytes.
+    static let itemBytes = 32
+
     private var remaining: Int = 16 << 20
 
     func spend(_ amount: Int) throws(SwarmError) {
         remaining -= amount
         guard remaining >= 0 else {
-            throw .invalid("the Dockerfile expands to more than 16 MiB: shorten its variables")
+            throw .invalid(
+                "the Dockerfile expands to more than 16 MiB: shorten its variables, patterns and port ranges")
         }
     }
 }

@@ -1,5 +1,11 @@
 /// A here-document of `RUN`, `COPY` or `ADD`.
 struct Heredoc: Sendable, Equatable {
+    /// Spares each `<<` that closes nowhere a search through the rest of the file.
+    struct Ends {
+        /// The last line with each text, without leading tabs and with them.
+        fileprivate var last: [Bool: [String: Int]] = [:]
+    }
+
     /// As written, such as `<<-"EOF"`.
     let marker: String
     let name: String
@@ -37,8 +43,11 @@ struct Heredoc: Sendable, Equatable {
     var written: String { (lines + [name]).map { "\n" + $0 }.joined() }
 
     /// Takes the lines up to the closing one. Returns false, and takes nothing, if there is none.
-    mutating func read(from rest: inout ArraySlice<String>) -> Bool {
-        guard let end = rest.firstIndex(where: { stripped($0) == name }) else { return false }
+    mutating func read(from rest: inout ArraySlice<String>, ends: inout Ends) -> Bool {
+        let last = ends.last[stripsTabs] ?? Dictionary(zip(rest.map(stripped), rest.indices)) { $1 }
+        ends.last[stripsTabs] = last
+        guard last[name, default: -1] >= rest.startIndex, let end = rest.firstIndex(where: { stripped($0) == name })
+        else { return false }
         (lines, rest) = (Array(rest[..<end]), rest[(end + 1)...])
         return true
     }

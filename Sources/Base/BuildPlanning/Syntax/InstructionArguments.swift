@@ -33,7 +33,7 @@ extension Instruction {
             guard parts.count <= 2, ends.count <= 2, let low = ends.first ?? nil, let high = ends.last ?? nil,
                 low <= high, ["tcp", "udp", "sctp"].contains(transport)
             else { throw .invalid("invalid port \(word.debugDescription): write PORT[-PORT][/tcp|udp|sctp]") }
-            try expansion.budget.spend(10 * (low...high).count)
+            try expansion.budget.spend(ExpansionBudget.itemBytes * (low...high).count)
             return (low...high).map { "\($0)/\(transport)" }
         }.flatMap(\.self)
     }

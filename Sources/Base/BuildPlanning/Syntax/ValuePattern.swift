@@ -51,10 +51,11 @@ struct ValuePattern {
         func skippingStars(_ states: [Int]) -> Set<Int> {
             Set(states.flatMap { $0 < tokens.count && tokens[$0] == .star ? [$0, $0 + 1] : [$0] })
         }
+        try budget.spend(ExpansionBudget.itemBytes)
         var states = skippingStars([0])
         var lengths: [Int] = states.contains(tokens.count) ? [0] : []
         for (index, scalar) in text.enumerated() {
-            try budget.spend(states.count)
+            try budget.spend(ExpansionBudget.itemBytes * states.count)
             states = skippingStars(
                 states.filter { $0 < tokens.count }.compactMap {
                     tokens[$0] == .star ? $0 : tokens[$0] == .any || tokens[$0] == .plain(scalar) ? $0 + 1 : nil

@@ -68,7 +68,7 @@ struct BuildClient {
             let path = options.dockerfile.hasPrefix("/") ? options.dockerfile : context + "/" + options.dockerfile
             // The daemon knows the other standard names, and explains a missing file.
             if options.dockerfile != "Dockerfile" || LocalFile.isPlain(path) == true {
-                text = try TextFile.read(path, keepingLineEnds: true)
+                text = try Self.controlFile(path, keepingLineEnds: true)
             }
         }
         if let text {
@@ -122,7 +122,13 @@ struct BuildClient {
     func ignoreRules() throws -> IgnoreRules {
         let names = IgnoreRules.fileNames(dockerfile: options.dockerfile, usesBuilderImage: options.builderImage != nil)
         let file = names.map { $0.hasPrefix("/") ? $0 : context + "/" + $0 }.first { LocalFile.isPlain($0) == true }
-        return IgnoreRules(try file.map(TextFile.read) ?? "")
+        return IgnoreRules(try file.map { try Self.controlFile($0, keepingLineEnds: false) } ?? "")
+    }
+
+    private static func controlFile(_ path: String, keepingLineEnds: Bool) throws(SwarmError) -> String {
+        let bytes = try TextFile.bytes(path)
+        try ControlFile.checkSize(bytes.count, of: path)
+        return try UserText.decode(bytes, name: path, keepingLineEnds: keepingLineEnds)
     }
 
     private func archive() throws -> TarSource {

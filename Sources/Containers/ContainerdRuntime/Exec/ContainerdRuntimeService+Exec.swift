@@ -277,7 +277,8 @@ extension UserLookup {
 
     private static let fileBytesMax = 1 << 20
 
-    private static func text(_ path: String, _ root: String) -> String {
+    /// The start of a regular file. Anything else reads as empty.
+    static func text(_ path: String, _ root: String) -> String {
         let descriptor = unsafe clinux_open_in_root(root, path)
         guard descriptor >= 0 else { return "" }
         defer { close(descriptor) }

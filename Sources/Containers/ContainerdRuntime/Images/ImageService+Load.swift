@@ -52,8 +52,7 @@ extension ImageService {
     /// Loads a docker-archive or an OCI archive: every file goes straight to the content store, where it stays if
     /// an image needs it.
     /// - Returns: the names that were loaded; for a nameless image its id.
-    package func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws(SwarmError) -> [String]
-    {
+    package func load(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws(SwarmError) -> [String] {
         try await withLease { lease throws(SwarmError) in
             let writer = ContentWriter(client: self.client, lease: lease)
             let contents = try await self.store(archive, writer)
@@ -82,6 +81,7 @@ extension ImageService {
                 case .hardLink: contents.addLink(entry.name, to: entry.target)
                 case .file where entry.sizeBytes == 0 || Self.isNeedless(entry.name): continue
                 case .file:
+                    try Self.checkSize(of: entry)
                     if let original = ConvertedLayer.original(of: entry.name), contents[original] != nil {
                         // The layer as it was stored keeps the image's digest.
                         contents.addLink(entry.name, to: original)
@@ -96,6 +96,18 @@ extension ImageService {
             throw SwarmError(.unavailable, "the upload of the archive is incomplete", cause: "\(error)")
         }
         return contents
+    }
+
+    /// Refuses an oversized document by its header, before a small archive has been unpacked to gigabytes.
+    private static func checkSize(of entry: TarEntry) throws(SwarmError) {
+        guard entry.name.hasSuffix(".json"), !entry.name.contains("/") else { return }
+        let isList = entry.name == "manifest.json" || entry.name == "index.json"
+        let limit = isList ? ManifestDocument.bytesMax : configurationBytesMax
+        guard entry.sizeBytes > limit else { return }
+        throw SwarmError(
+            .invalidArgument,
+            "the archive's \(entry.name) is larger than \(limit >> 20) MiB, which is the most that is read: "
+                + (isList ? "save fewer images in one archive" : "build the image with fewer or shorter labels"))
     }
 
     /// Files that old archives carry along and that say nothing.
@@ -115,8 +127,7 @@ extension ImageService {
         }
         // In an OCI layout the name is a promise.
         let parts = entry.name.split(separator: "/")
-        if parts.count == 3, parts[0] == "blobs", parts[1] == "sha256", "sha256:\(parts[2])" != written.digest
-        {
+        if parts.count == 3, parts[0] == "blobs", parts[1] == "sha256", "sha256:\(parts[2])" != written.digest {
             throw SwarmError(
                 .invalidArgument, "the archive is damaged: \(entry.name) has the digest \(written.digest)")
         }
@@ -176,11 +187,12 @@ extension ImageService {
             throw SwarmError(.invalidArgument, "the archive's index.json is not an image index")
         }
         var loaded: [String] = []
-        let ranked = ImagePlatform.host.candidates(in: index)
+        let best = Dictionary(ImagePlatform.host.candidates(in: index).map { ($0.annotations, $0) }) { first, _ in first
+        }
         // Of the platforms under one name, only the best.
         for entry in index.manifests
         where entry.platform == nil
-            || ranked.first(where: { $0.annotations == entry.annotations })?.platform == entry.platform
+            || best[entry.annotations]?.platform == entry.platform
         {
             let id = try await loadImage(entry, contents, writer)
             let given =

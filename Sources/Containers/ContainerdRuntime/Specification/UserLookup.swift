@@ -52,22 +52,24 @@ package struct UserLookup {
         } else {
             throw SwarmError(.invalidArgument, "unable to find user \(name): no matching entries in passwd file")
         }
+        let groups = groups
+        let numbers = Dictionary(groups.map { ($0.name, $0.gid) }) { first, _ in first }
         var gid = account.gid
         var additional: [UInt32] = []
         if parts.count == 2, !parts[1].isEmpty {
-            gid = try groupNumber(parts[1])
+            gid = try groupNumber(parts[1], among: numbers)
             additional = [gid]
         } else {
             additional = [gid]
             if !account.name.isEmpty {
-                for group in self.groups where group.members.contains(Substring(account.name)) && group.gid != gid {
+                for group in groups where group.members.contains(Substring(account.name)) && group.gid != gid {
                     additional.append(group.gid)
                 }
             }
         }
         var known: Set<UInt32> = Set(additional)
         for group in extra {
-            let number = try groupNumber(group)
+            let number = try groupNumber(group, among: numbers)
             if known.insert(number).inserted { additional.append(number) }
         }
         return OCISpecification.User(uid: account.uid, gid: gid, additionalGids: additional)
@@ -80,15 +82,15 @@ package struct UserLookup {
         return (user.uid, parts.count == 1 ? UInt32(parts[0]) ?? user.gid : user.gid)
     }
 
-    private func groupNumber(_ text: String) throws(SwarmError) -> UInt32 {
+    private func groupNumber(_ text: String, among numbers: [String: UInt32]) throws(SwarmError) -> UInt32 {
         if let number = UInt32(text) {
             try check(number)
             return number
         }
-        guard let group = groups.first(where: { $0.name == text }) else {
+        guard let number = numbers[text] else {
             throw SwarmError(.invalidArgument, "unable to find group \(text): no matching entries in group file")
         }
-        return group.gid
+        return number
     }
 
     private func check(_ number: UInt32) throws(SwarmError) {

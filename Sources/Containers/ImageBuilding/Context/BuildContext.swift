@@ -22,9 +22,7 @@ struct BuildContext: Sendable {
     func text(_ name: String, maximumBytes: Int) throws(SwarmError) -> String? {
         guard let path = try locate(name), Files.kind(path) == S_IFREG else { return nil }
         let bytes = try Files.read(path, count: maximumBytes + 1, at: 0)
-        guard bytes.count <= maximumBytes else {
-            throw SwarmError(.invalidArgument, "\(name) is larger than \(maximumBytes >> 10) KiB")
-        }
+        try ControlFile.checkSize(bytes.count, of: name, maximum: maximumBytes)
         return try UserText.decode(bytes, name: name, keepingLineEnds: true)
     }
 

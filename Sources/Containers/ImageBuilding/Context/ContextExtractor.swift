@@ -21,11 +21,12 @@ final class ContextExtractor: Sendable {
 
     private let root: String
     private let maximumBytes: Int64
+    private let controlFiles: Set<String>
     private let state = Mutex(State())
     private var writer: TreeWriter { TreeWriter(root: root, owner: (geteuid(), getegid())) }
 
-    init(root: String, maximumBytes: Int64 = BuildOptions.maximumContextBytes) {
-        (self.root, self.maximumBytes) = (root, maximumBytes)
+    init(root: String, maximumBytes: Int64 = BuildOptions.maximumContextBytes, controlFiles: Set<String> = []) {
+        (self.root, self.maximumBytes, self.controlFiles) = (root, maximumBytes, controlFiles)
     }
 
     deinit {
@@ -92,6 +93,7 @@ final class ContextExtractor: Sendable {
             throw BuildOptions.contextTooLarge
         }
         guard !entry.name.isEmpty else { return nil }
+        if controlFiles.contains(entry.name) { try ControlFile.checkSize(entry.sizeBytes, of: entry.name) }
         // The later steps of a build open files by their whole path.
         guard root.utf8.count + 1 + entry.name.utf8.count < PATH_MAX else { throw refusal(entry.name, "is too long") }
         if entry.name.unicodeScalars.contains("\u{FFFD}") { state.renamed = entry.name }
