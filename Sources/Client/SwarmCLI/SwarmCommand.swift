@@ -99,6 +99,8 @@ package enum SwarmCommand {
         }
         var rest = global.arguments[...]
         while command.action == nil {
+            // `help service ls` is `service ls --help`.
+            if rest.first == "help" { rest = command.verbs(in: rest.drop { $0 == "help" }) + ["--help"] }
             let word = rest.popFirst()
             guard let word, word != "--help", word != "-h" else {
                 let help = CommandHelp(command: command, path: path, columns: console.columns).text
@@ -176,5 +178,13 @@ package enum SwarmCommand {
         guard var error = error as? SwarmError, error.code == .unavailable else { return error }
         error.cause = nil
         return error
+    }
+}
+
+extension Command {
+    /// The leading words that name a command below this one. What follows could be taken for its arguments and run.
+    fileprivate func verbs(in words: ArraySlice<String>) -> ArraySlice<String> {
+        guard action == nil, let word = words.first else { return [] }
+        return [word] + (child(word)?.verbs(in: words.dropFirst()) ?? [])
     }
 }

@@ -130,6 +130,15 @@ import Testing
         #expect(await Self.run("swarm", "update") == 0)
     }
 
+    @Test func `the verb help runs nothing`() async {
+        let host = "unix:///nonexistent/swarmd.sock"
+        #expect(await Self.run("help") == 0)
+        #expect(await Self.run("-H", host, "help", "service", "ls") == 0)
+        #expect(await Self.run("-H", host, "service", "help", "ls") == 0)
+        #expect(await Self.run("-H", host, "help", "run", "busybox", "true") == 0)
+        #expect(await Self.run("help", "frobnicate") == 1)
+    }
+
     @Test func `bad values are refused before an engine is asked`() async {
         let host = "unix:///nonexistent/swarmd.sock"
         #expect(await Self.run("-H", host, "service", "create", "--replicas", "x", "busybox") == 125)

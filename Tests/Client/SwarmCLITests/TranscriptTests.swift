@@ -27,6 +27,15 @@ import Testing
             desiredState: state == .running ? .running : .shutdown)
     }
 
+    @Test(arguments: [
+        (["127.0.0.1"], "127.0.0.1"), (["::1"], "[::1]"), (["10.0.0.0/8", "127.0.0.1"], "{10.0.0.0/8,127.0.0.1}"),
+    ])
+    func `service ls shows the addresses that a port is published on`(subnets: [String], host: String) {
+        let port = PortConfig(proto: "tcp", targetPort: 80, publishedPort: 8080, publishMode: "ingress")
+        #expect(
+            ServiceListing.ports([port], otherwiseAt: subnets.compactMap { IPSubnet($0) }) == host + ":8080->80/tcp")
+    }
+
     @Test func `service ls sorts naturally and merges ports`() throws {
         let ports = [
             PortConfig(proto: "tcp", targetPort: 81, publishedPort: 8081, publishMode: "ingress"),
@@ -62,7 +71,8 @@ import Testing
         let failure = #expect(throws: CommandFailure.self) { try listing.render(format: "{{.Name") }
         #expect(failure?.status == 1)
         let files = FileVerbs.listing(
-            [Secret(id: "i", spec: SecretSpec(name: "s<1>", labels: ["disk": "ssd"]))], showsDriver: false, now: Self.now)
+            [Secret(id: "i", spec: SecretSpec(name: "s<1>", labels: ["disk": "ssd"]))], showsDriver: false,
+            now: Self.now)
         #expect(try files.render(format: "{{.Label \"disk\"}}|{{.Label \"other\"}}") == "ssd|\n")
         #expect(try files.render(format: "{{json .Name}}") == "\"s<1>\"\n")
         #expect(try files.render(format: "json").contains("\"Name\":\"s\\u003c1\\u003e\""))

@@ -16,13 +16,15 @@ import Testing
         #expect(configuration.hosts == ["unix:///run/swarmd.sock"])
     }
 
-    @Test(arguments: [
-        (["--nope", "1"], [:], nil, "SWARMD_NOPE"), ([], ["SWARMD_WHAT": "1"], nil, "SWARMD_WHAT"),
-        ([], [:], "SWARMD_DATADIR=/x", "SWARMD_DATADIR"), ([], [:], "DATA_DIR=/x", "line 1"),
-        (["--data-dir"], [:], nil, "--data-dir needs a value"), (["--host", "tcp://1:2"], [:], nil, "tcp://1:2"),
-        (["--log-level", "loud"], [:], nil, "log level loud"), (["--log-format", "xml"], [:], nil, "logfmt or json"),
-        (["--gossip-profile", "moon"], [:], nil, "lan, wan or local"),
-    ] as [([String], [String: String], String?, String)])
+    @Test(
+        arguments: [
+            (["--nope", "1"], [:], nil, "SWARMD_NOPE"), ([], ["SWARMD_WHAT": "1"], nil, "SWARMD_WHAT"),
+            ([], [:], "SWARMD_DATADIR=/x", "SWARMD_DATADIR"), ([], [:], "DATA_DIR=/x", "line 1"),
+            (["--data-dir"], [:], nil, "--data-dir needs a value"), (["--host", "tcp://1:2"], [:], nil, "tcp://1:2"),
+            (["--log-level", "loud"], [:], nil, "log level loud"),
+            (["--log-format", "xml"], [:], nil, "logfmt or json"),
+            (["--gossip-profile", "moon"], [:], nil, "lan, wan or local"),
+        ] as [([String], [String: String], String?, String)])
     func `what is not known is refused by its name`(
         _ arguments: [String], _ environment: [String: String], _ file: String?, _ word: String
     ) {
@@ -30,6 +32,15 @@ import Testing
             try DaemonConfiguration(arguments: arguments, environment: environment, fileText: file)
         }
         #expect(error?.message.contains(word) == true)
+    }
+
+    @Test(arguments: [("INFO", "info"), ("Debug", "debug"), ("WARN", "warning"), ("fatal", "critical")])
+    func `a log level has any case, and may have dockerd's name`(given: String, meant: String) throws {
+        let configuration = try DaemonConfiguration(
+            arguments: [], environment: ["SWARMD_LOG_LEVEL": given], fileText: nil)
+        #expect(
+            try configuration
+                == DaemonConfiguration(arguments: ["--log-level", meant], environment: [:], fileText: nil))
     }
 
     @Test(arguments: [GossipProfile.lan, .wan, .local])
@@ -59,7 +70,8 @@ import Testing
     }
 
     @Test(arguments: [
-        (["--host", "tcp://0.0.0.0:2375"], "--insecure-tcp"), (["--host", "tcp://h:2376", "--tlsverify"], "--tlscacert"),
+        (["--host", "tcp://0.0.0.0:2375"], "--insecure-tcp"),
+        (["--host", "tcp://h:2376", "--tlsverify"], "--tlscacert"),
         (["--host", "tcp://h"], "tcp://address:port"), (["--host", "tcp://h:0"], "tcp://address:port"),
         (["--host", "unix://relative"], "unix:///path"), (["--host", ""], "no address"),
         (["--tlsverify=maybe"], "true or false"),

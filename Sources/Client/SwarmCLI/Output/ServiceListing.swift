@@ -1,5 +1,5 @@
 import SwarmClient
-import SwarmCore
+package import SwarmCore
 package import SwarmModel
 
 /// `service ls`.
@@ -19,7 +19,10 @@ package enum ServiceListing {
                 "Mode": .string(service.spec.isExternal ? "external" : mode(service.spec.mode)),
                 "Replicas": .string(replicas(service)),
                 "Image": .string(image(service.spec.taskTemplate.containerSpec?.image ?? "")),
-                "Ports": .string(ports(service.endpoint.ports ?? [], at: service.spec.options.portAddresses)),
+                "Ports": .string(
+                    ports(
+                        service.endpoint.ports ?? [], at: service.spec.options.portAddresses,
+                        otherwiseAt: service.spec.options.publishAddress)),
                 "Verdict": .string(service.serviceStatus?.verdict?.state.rawValue ?? ""),
             ]
         }
@@ -58,8 +61,21 @@ package enum ServiceListing {
         return "\(reference.familiarName):\(tag)"
     }
 
+    /// `*`, an address, or several addresses and subnets in braces.
+    private static func host(_ subnets: [IPSubnet]) -> String {
+        let texts = subnets.map { subnet in
+            switch subnet {
+            case .v4(let own): own.prefixLength == 32 ? "\(own.address)" : "\(own)"
+            case .v6(let own): own.prefixLength == 128 ? "[\(own.address)]" : "[\(own)]"
+            }
+        }
+        return texts.count > 1 ? "{\(texts.joined(separator: ","))}" : texts.first ?? "*"
+    }
+
     /// Ingress ports, neighbours merged: `*:8080-8081->80-81/tcp`.
-    package static func ports(_ ports: [PortConfig], at addresses: [PortAddress] = []) -> String {
+    package static func ports(
+        _ ports: [PortConfig], at addresses: [PortAddress] = [], otherwiseAt common: [IPSubnet] = []
+    ) -> String {
         struct Run {
             var published: ClosedRange<UInt32>
             var target: ClosedRange<UInt32>
@@ -70,9 +86,10 @@ package enum ServiceListing {
             ($0.effectiveProtocol, $0.publishedPort ?? 0) < ($1.effectiveProtocol, $1.publishedPort ?? 0)
         }
         var runs: [Run] = []
+        let commonHost = host(common)
         for port in sorted {
             let (published, target) = (port.publishedPort ?? 0, port.targetPort ?? 0)
-            let host: String = addresses.first { $0.applies(to: port) }?.host ?? "*"
+            let host: String = addresses.first { $0.applies(to: port) }?.host ?? commonHost
             if let last = runs.last, last.host == host, last.proto == port.effectiveProtocol,
                 published == last.published.upperBound + 1,
                 target == last.target.upperBound + 1

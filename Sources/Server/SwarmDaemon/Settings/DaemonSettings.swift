@@ -29,10 +29,15 @@ enum DaemonSettings {
         ) { $0.cgroupParent = $1.text },
         DaemonSetting(
             "log-level", .value("LEVEL"), "Least severe level to log: \(logLevels)", default: standard.logLevel.rawValue
-        ) { $0.logLevel = try $1.require(Logger.Level(rawValue: $1.text), "log level", "one of \(logLevels)") },
+        ) {
+            let name = $1.text.lowercased()
+            // dockerd has these two names.
+            let level = ["warn": .warning, "fatal": .critical][name] ?? Logger.Level(rawValue: name)
+            $0.logLevel = try $1.require(level, "log level", "one of \(logLevels)")
+        },
         DaemonSetting("log-format", .value("FORMAT"), "Format of the daemon's log: logfmt or json", default: "logfmt") {
             // dockerd calls logfmt "text".
-            let format = $1.text == "text" ? .logfmt : LogEncoder.Format(rawValue: $1.text)
+            let format = $1.text.lowercased() == "text" ? .logfmt : LogEncoder.Format(rawValue: $1.text.lowercased())
             $0.logFormat = try $1.require(format, "log format", "logfmt or json")
         },
         DaemonSetting(
@@ -67,7 +72,8 @@ enum DaemonSettings {
             "gossip-profile", .value("NAME"), "Failure-detection and leader-election timeouts: lan, wan or local",
             default: standard.gossipProfile.rawValue
         ) {
-            $0.gossipProfile = try $1.require(GossipProfile(rawValue: $1.text), "gossip profile", "lan, wan or local")
+            $0.gossipProfile = try $1.require(
+                GossipProfile(rawValue: $1.text.lowercased()), "gossip profile", "lan, wan or local")
         },
     ]
 
