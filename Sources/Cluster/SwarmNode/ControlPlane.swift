@@ -203,6 +203,8 @@ package struct NodeFacts: Sendable, Equatable {
     /// Where containers' network namespaces are, each under its container's identifier.
     package var namespaceDirectory = ""
     package var cgroupVersion = "1"
+    /// The kernel has no controller for these.
+    package var unenforcedLimits: Set<LimitKind> = []
     package var runtimes = NodeRuntimes()
     /// `key=value`.
     package var labels: [String] = []

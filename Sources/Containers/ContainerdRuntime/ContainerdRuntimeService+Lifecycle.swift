@@ -25,7 +25,8 @@ extension ContainerdRuntimeService {
             try RequestCheck.check(request, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
             let host = request.host
             try ControlGroupSupport.checkPlaces(processors: host.processors, memoryNodes: host.memoryNodes)
-            var whole = request
+            if request.standalone != nil { try ControlGroupSupport.current.checkProcessors(request.limits?.nanoCPUs) }
+            var whole = ControlGroupSupport.current.supported(request)
             // As process 1, most commands would ignore Ctrl-C and the stop signal.
             if request.labels[OneOffCommand.containerLabel] != nil, InitProgram.path != nil {
                 whole.spec.initProcess = true
@@ -98,7 +99,7 @@ extension ContainerdRuntimeService {
                 planned, claimed: claimed, of: request, imageID: image.id, lower: mounts.lowerDirectories)
             try await seed(subdirectories, in: resolved, lower: mounts.lowerDirectories)
             var specification = try SpecificationBuilder(
-                request: ControlGroupSupport.supported(request), image: image.configuration, user: user,
+                request: request, image: image.configuration, user: user,
                 cgroupParent: configuration.cgroupParent,
                 directory: directory, usesCgroupV2: Self.usesCgroupV2,
                 taskMounts: resolved.map(\.specification),
@@ -106,7 +107,7 @@ extension ContainerdRuntimeService {
                     planned.filter { Self.anonymousVolumeName(for: $0, of: request.id) != nil }.map(\.mountPoint)),
                 devices: try GatheredDevices(request.host, isPrivileged: request.isPrivileged),
                 sharedDirectory: sharedNamespaces.directory,
-                limitsSwap: ControlGroupSupport.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
+                limitsSwap: ControlGroupSupport.current.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
             try await NestedMounts(specification.mounts, resolved.compactMap(\.description)).makeMountPoints()
             if request.spec.oomScoreAdj ?? 0 == 0 { specification.process.oomScoreAdj = Int64(initialOOMScore) }
@@ -135,7 +136,7 @@ extension ContainerdRuntimeService {
             (record.healthcheck, record.healthProbe) = (healthcheck, request.healthProbe)
             (record.limits, record.reservations) = (request.limits, request.reservations)
             record.networkNamespace = Self.namespacePath(request.network)
-            record.standalone = ControlGroupSupport.supported(request).standalone
+            record.standalone = request.standalone
             record.taskHost = request.taskHost
             (record.stack, record.serviceName, record.nodeName) = (request.stack, request.serviceName, request.nodeName)
             record.runtime = runtime.name == NodeRuntimes.runc ? nil : runtime.name

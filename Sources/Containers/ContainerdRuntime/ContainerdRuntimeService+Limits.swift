@@ -19,13 +19,13 @@ extension ContainerdRuntimeService {
     private func change(_ containerID: String, _ asked: LimitChange) async throws(SwarmError) -> [String] {
         try RequestCheck.checkProcessors(asked.nanoCPUs, processors: sysconf(Int32(_SC_NPROCESSORS_ONLN)))
         try ControlGroupSupport.checkPlaces(processors: asked.processors ?? "", memoryNodes: asked.memoryNodes ?? "")
-        let (change, warnings) = ControlGroupSupport.supported(asked)
+        let (change, warnings) = try ControlGroupSupport.current.supported(asked)
         while table[containerID].operations.isChangingLimits { try await Self.awaitTurn() }
         let before = try table.record(of: containerID).request
         table[containerID].operations.isChangingLimits = true
         defer { table[containerID].operations.isChangingLimits = false }
         do throws(SwarmError) {
-            let after = try before.changed(by: change)
+            let after = try ControlGroupSupport.current.supported(before.changed(by: change))
             do throws(SwarmError) {
                 try await keepLimits(of: after)
                 try await limitTask(of: after)
@@ -42,6 +42,16 @@ extension ContainerdRuntimeService {
         return warnings
     }
 
+    /// The machine may have booted without a controller that it had when the container was created.
+    func discardUnsupportedLimits(of record: ContainerRecord) async throws(SwarmError) {
+        let request = ControlGroupSupport.current.supported(record.request)
+        // The stored specification may have the default limit on processes, which no record shows.
+        guard request != record.request || ControlGroupSupport.current.missing.contains(.pids),
+            !table[record.id].operations.isChangingLimits
+        else { return }
+        try await keepLimits(of: request)
+    }
+
     static func awaitTurn() async throws(SwarmError) {
         do {
             try await Task.sleep(for: turnPause)
@@ -54,7 +64,7 @@ extension ContainerdRuntimeService {
     private func keepLimits(of request: ContainerRequest) async throws(SwarmError) {
         try await changeSpecification(of: request.id) {
             $0.linux.resources = OCISpecification.Resources(
-                of: request, devices: $0.linux.resources.devices, limitsSwap: ControlGroupSupport.countsSwap)
+                of: request, devices: $0.linux.resources.devices, limitsSwap: ControlGroupSupport.current.countsSwap)
         }
         try changeRecord(of: request.id) { $0.takeLimits(of: request) }
     }
@@ -99,7 +109,7 @@ extension ContainerdRuntimeService {
         while table[id].isStarting { try await Self.awaitTurn() }
         guard table[id].record != nil, table[id].state != .exited, !table[id].isAtRest else { return }
         let bytes = try ImageService.encode(
-            OCISpecification.Resources(of: request, devices: [], limitsSwap: ControlGroupSupport.countsSwap))
+            OCISpecification.Resources(of: request, devices: [], limitsSwap: ControlGroupSupport.current.countsSwap))
         do throws(SwarmError) {
             try await containerd("Tasks.Update") {
                 _ = try await client.tasks.update(

@@ -59,6 +59,7 @@ extension ContainerdRuntimeService {
 
     private func makeTask(of record: ContainerRecord) async throws(SwarmError) {
         let id = record.id
+        try await discardUnsupportedLimits(of: record)
         let mounts = try await client.snapshotMounts(of: id)
         for mount in record.mounts ?? [] where mount.type == "volume" {
             try await remountVolume(mount, for: id)

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import LoadBalancer
 import Logging
 import Overlay
@@ -61,6 +62,8 @@ extension KernelNetwork {
         let sysctls = sandbox.sysctls
         let socket = try createNetworkNamespace(path) { () throws(SwarmError) in
             try Sysctl.write(Self.sandboxSysctls, in: "net/ipv4")
+            // The kernel refuses groups that the user namespace lacks.
+            if !UserNamespace.isNested { try Sysctl.write(["ping_group_range": "0 2147483647"], in: "net/ipv4") }
             try Sysctl.write(["conf/default/disable_ipv6": "1"], in: "net/ipv6")
             for (name, value) in sysctls.sorted(by: { $0.key < $1.key }) {
                 guard name.hasPrefix("net.") else {
@@ -74,10 +77,9 @@ extension KernelNetwork {
         observed.sandboxes[sandbox.id] = ObservedSandbox()
     }
 
-    /// As Docker: any user may bind low ports and send pings; no IPv6 on interfaces without an IPv6 subnet.
+    /// As Docker: any user may bind low ports; no IPv6 on interfaces without an IPv6 subnet.
     private static let sandboxSysctls: KeyValuePairs<String, String> = [
         "conf/all/rp_filter": "0", "conf/default/rp_filter": "0", "ip_unprivileged_port_start": "0",
-        "ping_group_range": "0 2147483647",
     ]
 
     func removeSandbox(_ id: String) {

@@ -143,8 +143,11 @@ package struct EngineRoutes: Sendable {
                 "Log": .strings(LogDriver.allCases.map(\.rawValue)),
             ],
             // What containers can be limited in; older clients warn of what is not said to be there.
-            "MemoryLimit": true, "CpuCfsPeriod": true, "CpuCfsQuota": true, "CPUShares": true, "CPUSet": true,
-            "PidsLimit": true, "IPv4Forwarding": true, "OomKillDisable": .bool(facts.cgroupVersion == "1"),
+            "MemoryLimit": facts.enforces(.memory), "SwapLimit": facts.enforces(.swap),
+            "CpuCfsPeriod": facts.enforces(.cpu), "CpuCfsQuota": facts.enforces(.cpu),
+            "CPUShares": facts.enforces(.cpuShares), "CPUSet": facts.enforces(.cpuset),
+            "PidsLimit": facts.enforces(.pids), "IPv4Forwarding": true,
+            "OomKillDisable": facts.enforces(.oomKillDisable),
             "Debug": false, "NFd": 0, "NGoroutines": 0, "NEventsListener": 0,
             "SystemTime": .time(node.now()), "LoggingDriver": "json-file", "CgroupDriver": "cgroupfs",
             "CgroupVersion": .string(facts.cgroupVersion), "KernelVersion": .string(facts.kernelVersion),
@@ -179,7 +182,7 @@ package struct EngineRoutes: Sendable {
     /// What is wrong with this swarm at a look, in Docker's words; null when nothing is.
     private func warnings() async -> JSONValue {
         let managers = await node.snapshot().nodes.sorted.filter { $0.spec.role == "manager" }
-        let own: [String] = await nodeWarnings()
+        let own: [String] = await nodeWarnings() + node.facts.limitWarnings
         guard managers.count == 2 else { return own.isEmpty ? .null : .strings(own) }
         let twoManagers: String =
             """

@@ -52,6 +52,7 @@ package enum Daemon {
             return try await ContainerShutdown(configuration: runtime, logger: logger).run()
         }
         OOMScore.protectThisProcess()
+        InotifyLimit.raise()
         DaemonProcess.startEventLoops()
         NodeLoop.raisePriority(logger: logger)
         for feature in DaemonFeatures.all { try feature.checkBeforeStart(configuration, logger: logger) }

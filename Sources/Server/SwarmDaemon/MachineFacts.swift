@@ -26,6 +26,7 @@ enum MachineFacts {
         facts.namespaceDirectory = configuration.runDirectory + "/network/netns"
         let isUnified = FileManager.default.fileExists(atPath: "/sys/fs/cgroup/cgroup.controllers")
         facts.cgroupVersion = isUnified ? "2" : "1"
+        facts.unenforcedLimits = ControlGroupSupport.current.missing
         facts.runtimes = configuration.runtimes
         facts.hasAppArmor = AppArmorLoader.isAvailable
         facts.defaultAddress = defaultAddress()

@@ -13,6 +13,7 @@ import Telemetry
 clinux_limit_heap()
 let version: DaemonVersion = DaemonVersion(build: unsafe String(cString: build_info_commit()))
 unsafe crash_report_install(version.line)
+TrialProgram.runIfInvoked(with: CommandLine.arguments)
 LeaseGuard.runIfInvoked(as: CommandLine.arguments.first ?? "")
 await Keeper.runIfInvoked(as: CommandLine.arguments.first ?? "")
 let arguments = Array(CommandLine.arguments.dropFirst())

@@ -19,6 +19,8 @@ package struct DaemonState: Sendable {
     package var isLocked = false
     package var swarmError: String?
     package var runtimeError: String?
+    /// Nil if no trial container was due.
+    package var trial: TrialOutcome?
     package var diskError: String?
     /// Why the latest scheduled backup failed.
     package var backupError: String?

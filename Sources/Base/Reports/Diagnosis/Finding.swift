@@ -58,7 +58,12 @@ package struct DoctorReport: Sendable, Equatable, Codable {
     /// Runs every check. Without a daemon, the checks that need one are left out.
     package init(_ host: HostFacts, _ daemon: DaemonState) {
         hostname = host.hostname
-        let all = SystemChecks(host: host, daemon: daemon).findings + NetworkChecks(host: host, daemon: daemon).findings
+        let read =
+            SystemChecks(host: host, daemon: daemon).findings + NetworkChecks(host: host, daemon: daemon).findings
+        let tried = TrialChecks(host: host, daemon: daemon).findings
+        // What was tried outweighs what was read.
+        let overruled = tried.filter { $0.status == .problem || $0.check == .runtime }.map(\.check)
+        let all = read.filter { $0.status != .ok || !overruled.contains($0.check) } + tried
         findings = Finding.Check.allCases.flatMap { check in all.filter { $0.check == check } }
     }
 

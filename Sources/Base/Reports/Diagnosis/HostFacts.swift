@@ -50,6 +50,8 @@ package struct HostFacts: Sendable {
     package var hasModprobe = true
     /// Nil if no cgroup file system is mounted.
     package var cgroupControllers: Set<String>?
+    package var isInUserNamespace = false
+    package var isOutOfInotifyInstances = false
     package var missingPrograms: [String] = []
     /// The hard limit, to which swarmd raises its soft limit.
     package var descriptorLimit = 0

@@ -35,14 +35,6 @@ package enum KernelTables {
         return String(best.type)
     }
 
-    /// The controllers of the mounted cgroup v1 hierarchies plus those in `unified`; nil if no hierarchy is mounted.
-    package static func cgroupControllers(mounts: String, unified: String) -> Set<String>? {
-        let hierarchies = rows(mounts).filter { $0.count > 3 && ($0[2] == "cgroup" || $0[2] == "cgroup2") }
-        guard !hierarchies.isEmpty else { return nil }
-        let names = hierarchies.flatMap { $0[3].split(separator: ",") } + unified.split(whereSeparator: \.isWhitespace)
-        return Set(names.map(String.init))
-    }
-
     private static func rows(_ text: String) -> [[Substring]] {
         text.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
     }

@@ -51,6 +51,12 @@ struct SystemChecks {
                     remedy: "run `sysctl -w net.netfilter.nf_conntrack_max=\(limit * 4)` and add the setting to "
                         + "/etc/sysctl.d"))
         }
+        if host.isOutOfInotifyInstances {
+            findings.append(
+                .problem(
+                    .kernel, "all inotify instances are taken, so programs in containers cannot watch files",
+                    remedy: "double `fs.inotify.max_user_instances` with sysctl, and add the setting to /etc/sysctl.d"))
+        }
         return findings.isEmpty ? [.ok(.kernel, "Linux \(host.kernelRelease)")] : findings
     }
 
@@ -92,9 +98,14 @@ struct SystemChecks {
         let missing = ["cpu", "memory", "pids"].filter { !controllers.contains($0) }
         guard !missing.isEmpty else { return .ok(.cgroups, "the cpu, memory and pids controllers are available") }
         let options = missing.map { "cgroup_enable=" + $0 }.joined(separator: " ")
+        let remedy =
+            host.isInUserNamespace
+            ? "have the host of this container pass those controllers to it"
+            : "add `\(options)` to the kernel command line (/boot/firmware/cmdline.txt on a Raspberry Pi) and reboot"
         return .note(
-            .cgroups, "containers cannot be limited by these controllers: \(missing.joined(separator: ", "))",
-            remedy: "add `\(options)` to the kernel command line and reboot")
+            .cgroups,
+            "containers run without their limits for these missing controllers: \(missing.joined(separator: ", "))",
+            remedy: remedy)
     }
 
     private var runtime: Finding {
@@ -177,11 +188,6 @@ struct SystemChecks {
         let space = "\(disk.path) has \(Self.size(disk.freeBytes)) free of \(Self.size(disk.totalBytes))"
         if disk.isReadOnly {
             return .problem(.disk, "\(disk.path) is read-only", remedy: "remount it writable, or " + move)
-        }
-        if ["overlay", "nfs", "nfs4", "cifs", "vfat"].contains(disk.type) {
-            return .problem(
-                .disk, "\(disk.path) is on \(disk.type), which cannot hold the writable layers of containers",
-                remedy: move + " to ext4, xfs or btrfs")
         }
         if disk.freeBytes < 256 << 20 { return .problem(.disk, space, remedy: free) }
         if let inodes = disk.freeInodes, inodes < 1000 {

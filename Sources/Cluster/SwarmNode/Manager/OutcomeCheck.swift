@@ -7,7 +7,7 @@ import SwarmModel
 enum OutcomeCheck: CaseIterable {
     case tunnels, admission, entry, limits, networkPolicy, placement, volumes, stickySlots
     case egress, failover, secretVariables, priority, oneOff, singleWriter, sidecars, identity, logDriver
-    case closedPorts
+    case closedPorts, unenforcedLimits
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
@@ -55,6 +55,11 @@ enum OutcomeCheck: CaseIterable {
         case .closedPorts:
             try outcome.review {
                 $0.spec.endpointSpec?.ports?.isEmpty == false ? ClosedPorts(store.nodes.sorted).warnings(about: $0) : []
+            }
+        case .unenforcedLimits:
+            try outcome.review { service in
+                UnenforcedLimit.all(of: service.spec, on: store.nodes.sorted)
+                    .map { "service \(service.spec.name): \($0.message). \($0.remedy)" }
             }
         case .oneOff:
             try outcome.review { service throws(SwarmError) in

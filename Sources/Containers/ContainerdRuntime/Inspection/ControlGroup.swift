@@ -75,7 +75,9 @@ struct ControlGroup: Sendable {
     // MARK: Counters
 
     func fill(_ statistics: inout ContainerStatistics) {
-        if paths["memory"] != nil || paths["cpuacct"] != nil {
+        // The kernel also lists the hierarchies of an outer host.
+        let isUnified = FileManager.default.fileExists(atPath: mount + "/cgroup.controllers")
+        if !isUnified, paths["memory"] != nil || paths["cpuacct"] != nil {
             fillFirstVersion(&statistics)
         } else {
             fillSecondVersion(&statistics)

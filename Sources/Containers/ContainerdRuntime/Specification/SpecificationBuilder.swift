@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -112,8 +113,7 @@ struct SpecificationBuilder {
         let own = (spec.env ?? []).filter { $0.contains("=") }
         for entry in own { set(entry) }
         let taken = Set(own.map { $0.prefix { $0 != "=" } })
-        for entry in image.env ?? [] where entry.contains("=") && !taken.contains(entry.prefix { $0 != "=" })
-        {
+        for entry in image.env ?? [] where entry.contains("=") && !taken.contains(entry.prefix { $0 != "=" }) {
             set(entry)
         }
         return names.compactMap { values[$0] }
@@ -255,6 +255,9 @@ struct SpecificationBuilder {
         if hasOwnNetwork {
             sysctls["net.ipv4.ip_unprivileged_port_start"] =
                 sysctls["net.ipv4.ip_unprivileged_port_start"] ?? "0"
+        }
+        // The kernel refuses groups that the user namespace lacks.
+        if hasOwnNetwork, !UserNamespace.isNested {
             sysctls["net.ipv4.ping_group_range"] = sysctls["net.ipv4.ping_group_range"] ?? "0 2147483647"
         }
         // There is no other way to say it to runc.

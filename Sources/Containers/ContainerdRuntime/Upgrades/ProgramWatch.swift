@@ -33,6 +33,8 @@ actor ProgramWatch {
 
     private let configuration: RuntimeConfiguration
     private let trial: StartTrial
+    /// It reaches the namespace of the trial containers.
+    nonisolated let trialClient: ContainerdClient
     private let logger: Logger
     /// Nil for a containerd that is not ours.
     private var upgrade: ContainerdUpgrade?
@@ -47,8 +49,9 @@ actor ProgramWatch {
 
     init(configuration: RuntimeConfiguration, client: ContainerdClient, logger: Logger) throws(SwarmError) {
         (self.configuration, self.logger) = (configuration, logger)
+        trialClient = try client.another(namespace: client.namespace + "-trial")
         trial = StartTrial(
-            client: try client.another(namespace: client.namespace + "-trial"), configuration: configuration)
+            container: TrialContainer(id: "start-trial", client: trialClient, configuration: configuration))
         crun = configuration.crun
     }
 
@@ -75,7 +78,7 @@ actor ProgramWatch {
     func finish() async {
         let deadline: ContinuousClock.Instant = .now + .seconds(5)
         while reviewing != nil, .now < deadline { await Task { try? await Task.sleep(for: .milliseconds(50)) }.value }
-        trial.client.shutdown()
+        trialClient.shutdown()
     }
 
     /// Holds a container's start back while programs are being replaced, and returns those that it will meet.
@@ -136,7 +139,7 @@ actor ProgramWatch {
     }
 
     /// Nil for a sandbox or a wrapper, in which the trial's container might not work.
-    private var defaultRuntime: NodeRuntimes.Runtime? {
+    var defaultRuntime: NodeRuntimes.Runtime? {
         let runtime: NodeRuntimes.Runtime? = try? configuration.runtime(named: nil, crun: crun, hasReadOnlyMount: false)
         return [NodeRuntimes.runc, NodeRuntimes.crun].contains(runtime?.name) && runtime?.isShim == false
             ? runtime : nil

@@ -50,6 +50,7 @@ struct RunExecution {
     }
 
     func run(in container: Workspace.Container) async throws {
+        if let warning = limits.warning { try await build.node.report(warning) }
         let memory = try await build.workspace.memory()
         let scratch = FileTree(root: memory.root + "/" + container.name, prefix: memory.prefix)
         try Files.makeFolder(scratch.prefix + scratch.root)

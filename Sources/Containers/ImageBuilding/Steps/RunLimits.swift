@@ -1,6 +1,8 @@
 import BuildPlanning
+import ContainerdRuntime
 import HostSystem
 import SwarmCore
+import SwarmModel
 
 /// What one `RUN` step may take of its node.
 struct RunLimits: Sendable {
@@ -12,9 +14,14 @@ struct RunLimits: Sendable {
     private let isChosenByUser: Bool
 
     init(_ job: BuildJob) {
-        let group = ResourceGroup(job.controlGroup)
-        let spare: Int64? = group.has("memory") ? NodeMemory(cgroupParent: job.controlGroup).read()?.spare : nil
-        (self.group, memory, isChosenByUser) = (group, job.options.memoryBytes ?? spare, job.options.memoryBytes != nil)
+        let chosen = job.options.memoryBytes
+        (group, isChosenByUser) = (ResourceGroup(job.controlGroup), chosen != nil)
+        memory = group.has("memory") ? chosen ?? NodeMemory(cgroupParent: job.controlGroup).read()?.spare : nil
+    }
+
+    /// The line for a user whose limit the kernel cannot enforce.
+    var warning: String? {
+        isChosenByUser && memory == nil ? "[Warning] \(LimitKind.memory.discardWarning)\n" : nil
     }
 
     /// For `buildah from`.

@@ -54,7 +54,8 @@ extension KernelNetwork {
 
     /// The published ports with their addresses. An empty list stands for all addresses.
     package var portAddresses: [(port: RulePorts, addresses: [IPSubnet])] {
-        (desired?.publishedPorts ?? []).sorted { $0.key < $1.key }.map { port in
+        let ports = (desired?.publishedPorts ?? []).filter { $0.policy.serviceID != PublishedPort.trialService }
+        return ports.sorted { $0.key < $1.key }.map { port in
             let bound = port.hostAddress?.description ?? port.key.boundIPv6Address?.description
             let addresses = bound.flatMap { IPSubnet($0) }.map { [$0] } ?? port.policy.addresses
             return (RulePorts(port.publishedPort, transport: port.transport.rawValue), addresses)

@@ -16,6 +16,8 @@ package enum TransportProtocol: String, Sendable, Hashable {
 /// A port of this node that leads to tasks.
 package struct PublishedPort: Sendable, Equatable {
     package enum Mode: Sendable { case ingress, host }
+    /// The service of the port that `doctor` publishes for a moment. No real service has such an ID.
+    package static let trialService = "doctor"
     package var transport: TransportProtocol
     package var publishedPort: UInt16
     package var targetPort: UInt16

@@ -41,6 +41,11 @@ struct ServiceExplanation {
         findings += VolumeFindings(context: context).findings(of: service, slots: slots.sorted())
         findings += VolumeFindings(context: context).mounts(of: service)
         findings += [MetadataFinding(service: service, context: context).finding].compactMap(\.self)
+        findings += UnenforcedLimit.all(of: service.spec, on: context.store.nodes.sorted).map { limit in
+            var finding = context.finding(.info, .node, "limit-not-enforced", limit.message)
+            finding.remedies = [limit.remedy + "."]
+            return finding
+        }
         return Explanation(
             kind: .service, id: service.id, name: service.spec.name, summary: runs?.summary ?? summary,
             findings: findings)

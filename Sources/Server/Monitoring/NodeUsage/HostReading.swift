@@ -1,3 +1,5 @@
+import HostSystem
+
 /// The host's CPU times and memory, from /proc/stat and /proc/meminfo.
 struct HostReading {
     /// In the order of the columns of /proc/stat.
@@ -7,6 +9,7 @@ struct HostReading {
     let cpus: [(number: UInt64, times: [UInt64])]
     let bootTime: UInt64
     private let memory: KernelText?
+    private var cacheBytes: UInt64 = 0
 
     init(root: String) {
         let statistics = KernelText(path: root + "/proc/stat")
@@ -18,6 +21,7 @@ struct HostReading {
         }
         bootTime = statistics?["btime "] ?? 0
         memory = KernelText(path: root + "/proc/meminfo")
+        cacheBytes = UInt64(ZFSCache.reclaimableBytes(of: Int64(clamping: memoryBytes("MemTotal:")), root: root))
     }
 
     /// `key` is a name in /proc/meminfo with its colon.
@@ -30,6 +34,7 @@ struct HostReading {
         var usage = HostUsage()
         (usage.cpuCount, usage.cpuNanoseconds) = (cpus.count, userNanoseconds &+ systemNanoseconds)
         (usage.memoryTotalBytes, usage.memoryAvailableBytes) = (memoryBytes("MemTotal:"), memoryBytes("MemAvailable:"))
+        usage.memoryAvailableBytes = min(usage.memoryAvailableBytes &+ cacheBytes, usage.memoryTotalBytes)
         return usage
     }
 }

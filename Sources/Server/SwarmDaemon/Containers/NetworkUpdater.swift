@@ -1,3 +1,4 @@
+import Diagnostics
 import LoadBalancer
 import NameService
 import Overlay
@@ -6,6 +7,8 @@ import SwarmNode
 /// Merges the networks that tasks and standalone containers need, and applies them, one change at a time.
 @NodeLoop
 final class NetworkUpdater {
+    typealias Failures = (containers: [String: String], ports: [PublishedPort.Key: String])
+
     weak var standalone: StandaloneDriver?
     weak var imports: ImportRelay?
     weak var edge: EdgeAgent?
@@ -19,6 +22,8 @@ final class NetworkUpdater {
     private var standaloneVersion: UInt64?
     private var isApplying = false
     private var haveImportsChanged = false
+    private var trial: TrialNetwork?
+    private var trialWaiter: CheckedContinuation<Failures, Never>?
 
     init(_ context: NodeContext, _ driver: NodeDriver) { (self.context, self.driver) = (context, driver) }
 
@@ -47,6 +52,20 @@ final class NetworkUpdater {
         applyChanges()
     }
 
+    /// What tasks and standalone containers need. Nil until both are known.
+    var networking: DesiredNetworking? {
+        guard let tasks, let standalone, standalone.machine.isReady else { return nil }
+        return standalone.machine.networking.merged(into: tasks.networking, tasks.names).0
+    }
+
+    /// Adds or removes `doctor`'s network, and returns when that is done. It needs ``networking``, and has one caller.
+    @discardableResult func setTrial(_ network: TrialNetwork?) async -> Failures {
+        await withCheckedContinuation { continuation in
+            (trial, trialWaiter) = (network, continuation)
+            applyChanges()
+        }
+    }
+
     /// The node is in no swarm.
     func clearTaskNetworks() { setTasks(DesiredNetworking(), NameSpaceView(), nil) }
 
@@ -71,9 +90,8 @@ final class NetworkUpdater {
     /// Waits until both sides are known, because whatever neither of them names is removed. Changes that arrive while
     /// one is applied are applied together afterwards.
     func applyChanges() {
-        guard !isApplying, taskVersion != nil || standaloneVersion != nil || haveImportsChanged, let standalone,
-            standalone.machine.isReady, tasks != nil
-        else { return }
+        let hasChanges = taskVersion != nil || standaloneVersion != nil || haveImportsChanged || trialWaiter != nil
+        guard !isApplying, hasChanges, let standalone, standalone.machine.isReady, tasks != nil else { return }
         isApplying = true
         // Not in this turn: after a restart, the agent has yet to learn which standalone containers keep their names.
         Task { await apply(standalone) }
@@ -91,9 +109,12 @@ final class NetworkUpdater {
         let generation = driver.generation
         // A name must not resolve before its rules exist, nor a container start before them.
         if needsImportRules { await imports?.update(networking) }
-        let (failures, ports) = await context.ports.network.apply(networking, names) { [driver] id in
+        let waiter = trialWaiter.take()
+        let (all, allNames) = trial?.merged(into: networking, names) ?? (networking, names)
+        let (failures, ports) = await context.ports.network.apply(all, allNames) { [driver] id in
             driver.receive(.agent(.namespaceCreated(containerID: id)), of: generation)
         }
+        waiter?.resume(returning: (failures, ports))
         await imports?.update(networking)
         scraping?.update(tasks.networking)
         await edge?.update(tasks.networking, tasks.names)

@@ -62,6 +62,7 @@ final class NodeAnnouncer {
         description.publishAddresses = publishAddresses
         description.heldUserChains = heldUserChains
         description.firewall = firewall
+        description.unenforcedLimits = context.facts.unenforcedLimits
         let announcement = NodeAnnouncement(description: description, address: content.address)
         Task {
             let isSent = (try? await send(announcement, of: identity.principal.nodeID)) != nil

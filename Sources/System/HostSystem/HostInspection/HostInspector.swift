@@ -15,8 +15,10 @@ package enum HostInspector {
         host.kernelRelease = SystemFile.text("/proc/sys/kernel/osrelease")
         host.hasModprobe = Program.find("modprobe") != nil
         host.modules = modules(release: host.kernelRelease)
-        host.cgroupControllers = KernelTables.cgroupControllers(
-            mounts: mounts, unified: SystemFile.text("/sys/fs/cgroup/cgroup.controllers"))
+        let controllers = ["cpu", "memory", "pids", "devices"].filter(ResourceGroup("/").has)
+        let isMounted = !controllers.isEmpty || SystemFile.exists("/sys/fs/cgroup/cgroup.controllers")
+        host.cgroupControllers = isMounted ? Set(controllers) : nil
+        (host.isInUserNamespace, host.isOutOfInotifyInstances) = (UserNamespace.isNested, InotifyLimit.isReached)
         host.missingPrograms = HostFacts.requiredPrograms.filter { Program.find($0) == nil }
         var limit = rlimit()
         _ = unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)

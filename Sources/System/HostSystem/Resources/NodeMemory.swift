@@ -17,14 +17,19 @@ package struct NodeMemory: Sendable {
     }
 
     private let groups: [ResourceGroup]
+    private let root: String
 
-    package init(cgroupParent: String) { groups = ResourceGroup(cgroupParent).lineage }
+    /// `root` is the directory that has `proc`.
+    package init(cgroupParent: String, root: String = "") {
+        (groups, self.root) = (ResourceGroup(cgroupParent, mount: root + "/sys/fs/cgroup").lineage, root)
+    }
 
     package func read() -> Reading? {
-        let table: String = SystemFile.text("/proc/meminfo")
+        let table: String = SystemFile.text(root + "/proc/meminfo")
         func bytes(_ key: String) -> Int64? { SystemFile.number(after: key, in: table).map { $0 << 10 } }
         guard let total = bytes("MemTotal:"), let available = bytes("MemAvailable:") else { return nil }
         var reading = Reading(total: total, available: available, freeSwap: bytes("SwapFree:") ?? 0)
+        reading.available = min(available + ZFSCache.reclaimableBytes(of: total, root: root), total)
         reading.totalSwap = bytes("SwapTotal:") ?? 0
         for group in groups {
             guard let limit = group.memoryLimit, limit < total, let used = group.memoryUsed else { continue }

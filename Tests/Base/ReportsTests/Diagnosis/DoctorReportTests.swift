@@ -68,7 +68,7 @@ struct SampleNode {
         #expect(summary { $0.host.dataDisk?.freeBytes = 100 << 20 } == ["problem disk"])
         #expect(summary { $0.host.dataDisk?.freeBytes = 1 << 30 } == ["note disk"])
         #expect(summary { $0.host.dataDisk?.freeInodes = 3 } == ["problem disk"])
-        #expect(summary { $0.host.dataDisk?.type = "overlay" } == ["problem disk"])
+        #expect(summary { $0.host.isOutOfInotifyInstances = true } == ["problem kernel"])
         #expect(summary { $0.host.cgroupControllers = nil } == ["problem cgroups"])
         #expect(summary { $0.host.cgroupControllers = ["cpu", "pids"] } == ["note cgroups"])
     }
@@ -77,6 +77,30 @@ struct SampleNode {
         #expect(summary { $0.host.missingPrograms = ["runc"] } == ["problem runtime"])
         #expect(summary { ($0.host.missingPrograms, $0.daemon.startsContainerd) = (["runc"], false) }.isEmpty)
         #expect(summary { $0.daemon.runtimeError = "timeout" } == ["problem runtime"])
+    }
+
+    @Test func `each failed step of the trial is a problem, and a trial without a result is none`() {
+        func failing(_ step: WritableKeyPath<TrialCalls, String?>) -> [String] {
+            var calls = TrialCalls()
+            calls[keyPath: step] = "no answer"
+            return summary { $0.daemon.trial = .ran(calls) }
+        }
+        #expect(summary { $0.daemon.trial = .ran(TrialCalls()) }.isEmpty)
+        #expect(summary { $0.daemon.trial = .inconclusive("busy") } == ["note runtime"])
+        #expect(summary { $0.daemon.trial = .noWritableLayer("cannot rename") } == ["problem disk"])
+        #expect(failing(\.name) == ["problem dns"] && failing(\.service) == ["problem balancers"])
+        #expect(failing(\.fromNode) == ["problem firewall"] && failing(\.fromContainer) == ["problem firewall"])
+    }
+
+    @Test(arguments: [TrialOutcome.noNetwork("refused"), .noContainer("refused"), .runtimeFault("refused")])
+    func `a user namespace is blamed only where the trial fails in one`(outcome: TrialOutcome) {
+        var node = SampleNode()
+        node.daemon.trial = outcome
+        #expect(!node.report.text.contains("user namespace") && !node.report.text.contains("containerd answers"))
+        node.host.isInUserNamespace = true
+        #expect(node.summary == ["problem runtime"] && node.report.text.contains("user namespace"))
+        node.daemon.trial = .ran(TrialCalls())
+        #expect(node.summary.isEmpty)
     }
 
     @Test func `a clock is a problem only when it is known to be wrong`() {
@@ -130,6 +154,5 @@ struct SampleNode {
         #expect(KernelTables.listeners(sockets, transport: "tcp") == ["4711": HostPort(8080, "tcp")])
         let mounts = "/dev/sda / ext4 rw\nnone /var/lib nfs rw\nnone /var/lib/sw tmpfs rw\nc /c cgroup rw,cpu"
         #expect(KernelTables.fileSystemType(of: "/var/lib/swarmd", mounts: mounts) == "nfs")
-        #expect(KernelTables.cgroupControllers(mounts: mounts, unified: "pids") == ["rw", "cpu", "pids"])
     }
 }

@@ -8,12 +8,21 @@ import SwarmNode
 
 /// `swarmctl doctor`, for one node, for the whole swarm, and against the CIS benchmark.
 struct DoctorFeature: DaemonFeature {
-    init(_ node: NodeParts) {}
+    let trial: NodeTrial
+
+    init(_ node: NodeParts) { trial = NodeTrial(node) }
 
     func start(on host: DaemonHost) async {
+        trial.start(on: host)
         NodeInspector.addCalls(on: host)
         PathProber.addCalls(on: host)
         CISRoute.addCalls(on: host)
+    }
+
+    /// Unlike `stop`, this ends while containerd and the network can still be reached.
+    func run(_ api: NodeAPI) async {
+        while await api.node.context.clock.sleep(for: .seconds(86_400)) {}
+        await trial.finish()
     }
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {

@@ -16,22 +16,28 @@ enum DoctorRoute {
     /// The firewall is evaluated for packets from at most this many other nodes.
     private static let maximumPeers = 16
     private static let runtimeTimeout: Duration = .seconds(5)
+    /// The client waits 30 s for the whole report.
+    private static let trialTimeout: Duration = .seconds(18)
 
     static func add(to router: inout Router, _ api: NodeAPI) {
         router.on(.GET, "/swarmd/doctor", access: .operator) { request in
             let expiries = await ExpiryFeature.list(api, for: request.principal, ofAllNodes: false)
-            var report = try await report(api)
+            var report = try await report(api, trialTimeout: trialTimeout)
             report.findings += expiries.findings
             return try .report(report)
         }
     }
 
     /// Leaves out the expiries, which a manager gathers from all nodes as one list.
-    static func report(_ api: NodeAPI) async throws -> DoctorReport {
+    static func report(_ api: NodeAPI, trialTimeout: Duration) async throws -> DoctorReport {
         var (state, findings) = (await state(of: api), [Finding]())
         for feature in api.node.features { findings += await feature.diagnose(&state, api) }
+        if state.runtimeError == nil {
+            let trial = await api.node.feature(DoctorFeature.self)?.trial
+            let result = await RuntimeChecks.run(trial, on: api.node.context.runtime, within: trialTimeout)
+            (state.trial, findings) = (result.outcome, findings + result.findings)
+        }
         let daemon = state
-        findings += await RuntimeChecks.findings(of: api.node.context.runtime, daemon)
         let configuration = api.node.context.configuration
         let images = daemon.runtimeError == nil ? (try? await api.images.images()) ?? [] : []
         findings += await exceptions(api, images: images.flatMap(\.repoDigests)).findings

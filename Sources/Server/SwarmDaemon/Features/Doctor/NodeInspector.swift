@@ -11,12 +11,14 @@ import SwarmCore
 import SwarmModel
 import SwarmNode
 
-/// Reads this node's store, assignment, DNS and kernel state for a manager's cluster check. It changes nothing.
+/// Reads this node's store, assignment, DNS and kernel state for a manager's cluster check.
 actor NodeInspector {
     static let call = NodeCall<AnyManager, InspectionRequest, InspectionResponse>(
         "nodes.doctor.inspect")
     /// How long a manager waits for its store to reach the caller's index.
     private static let catchUpTimeout: Duration = .seconds(1)
+    /// The manager waits 15 s for the whole response.
+    private static let trialTimeout: Duration = .seconds(8)
 
     private struct Snapshot: Sendable {
         var store: ObjectStore
@@ -43,7 +45,7 @@ actor NodeInspector {
 
     private func inspect(_ request: InspectionRequest) async throws(SwarmError) -> InspectionResponse {
         var response = InspectionResponse(receivedAt: api.now())
-        async let host = try? DoctorRoute.report(api)
+        async let host = try? DoctorRoute.report(api, trialTimeout: Self.trialTimeout)
         let snapshot = try await snapshot(for: request)
         var rowBudget = InspectionRequest.maximumRows
         for digest in request.tables {

@@ -2,22 +2,23 @@ import ContainerdRuntime
 import HostSystem
 import Reports
 
-/// What `doctor` says of the programs that run containers, after a trial container.
+/// Finds out whether this node can run tasks, and whether the programs that run them are to blame if not.
 enum RuntimeChecks {
-    /// A trial that takes longer goes on, and the last one's result is reported.
-    private static let trialTimeout: Duration = .seconds(3)
+    /// A review that takes longer goes on, and the last one's result is reported.
+    private static let reviewTimeout: Duration = .seconds(3)
 
-    static func findings(of runtime: any NodeRuntime, _ state: DaemonState) async -> [Finding] {
-        guard state.runtimeError == nil else { return [] }
-        _ = await Deadline.value(within: trialTimeout) { await runtime.condition(afterTrial: true) }
-        let condition: RuntimeCondition = await runtime.condition(afterTrial: false)
-        let remedy: String =
-            state.startsContainerd
-            ? "install containerd and runc again, both from one source; swarmd notices that within seconds"
-            : "restart the containerd that swarmd was given with --containerd, as after each of its upgrades"
-        let fault: Finding? = condition.fault.map {
-            .problem(.runtime, "this node cannot start containers, and gets no new tasks: \($0)", remedy: remedy)
+    static func run(
+        _ trial: NodeTrial?, on runtime: any NodeRuntime, within timeout: Duration
+    ) async -> (outcome: TrialOutcome?, findings: [Finding]) {
+        func review() async -> RuntimeCondition {
+            _ = await Deadline.value(within: reviewTimeout) { await runtime.condition(afterTrial: true) }
+            return await runtime.condition(afterTrial: false)
         }
-        return [fault, condition.notice.map { .note(.runtime, $0.message, remedy: $0.remedy) }].compactMap { $0 }
+        var condition = await runtime.condition(afterTrial: false)
+        if condition.fault != nil { condition = await review() }
+        let outcome = condition.fault == nil ? await trial?.outcome(within: timeout) : nil
+        if case .noContainer = outcome { condition = await review() }
+        let notes = condition.notice.map { [Finding.note(.runtime, $0.message, remedy: $0.remedy)] } ?? []
+        return (condition.fault.map { .runtimeFault($0) } ?? outcome, notes)
     }
 }
