@@ -253,7 +253,7 @@ struct ContainerCreation {
         return RestartRule(name, maximumRetries: retries)
     }
 
-    /// The network of `--network` first, then whatever else the client names.
+    /// The networks that the client names, with the mode's first. As in Docker, the mode alone counts if it names none.
     private func endpoints(_ mode: String) throws(SwarmError) -> [StandaloneEndpoint] {
         let asked = body.NetworkingConfig?.EndpointsConfig ?? [:]
         guard mode != "host", mode != "none", !mode.hasPrefix("container:") else {
@@ -263,7 +263,8 @@ struct ContainerCreation {
         }
         let main = mode == "default" ? "bridge" : mode
         var result: [StandaloneEndpoint] = []
-        for name in [main] + asked.keys.sorted().filter({ $0 != main && $0 != mode }) {
+        let others = asked.keys.sorted().filter { $0 != main && $0 != mode }
+        for name in (asked.isEmpty || others.count < asked.count ? [main] : []) + others {
             let settings = (asked[name] ?? nil) ?? (name == main ? (asked[mode] ?? nil) : nil)
             result.append(try Self.endpoint(name, settings))
         }
