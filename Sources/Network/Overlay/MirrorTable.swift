@@ -16,9 +16,9 @@ package struct MirrorTable: Sendable, Equatable {
     /// The ports whose IPv6 clients swarmd relays. Their packets are not forwarded.
     private let relayed: Set<PublishedPort.Key>
 
-    /// Nil if the mirror refuses nobody. The host then gets no table.
+    /// Nil if the mirror refuses nobody and has no alias. The host then gets no table.
     package init?(_ mirror: FirewallMirror, members: Set<IPv4Address>, relayed: some Sequence<PublishedPort.Key>) {
-        guard !mirror.stages.isEmpty else { return nil }
+        guard !mirror.stages.isEmpty || !mirror.aliases.isEmpty else { return nil }
         (self.mirror, self.members, self.relayed) = (mirror, members, Set(relayed.map(\.onAllAddresses)))
     }
 
@@ -54,11 +54,12 @@ package struct MirrorTable: Sendable, Equatable {
             rules: relays.isEmpty
                 ? []
                 : ["meta nfproto ipv6 ct state new iif != lo \(RuleText.port) \(RuleText.set(relays)) goto ipv6_ports"])
+        let aliases = mirror.aliases.flatMap { $0.chains(prefix: prefix) }
         let elements = members.isEmpty ? "" : " elements = \(RuleText.set(members.sorted()));"
         return WholeTable(
             name: Self.tableName,
             content: "  set members { type ipv4_addr;\(elements) }\n"
-                + (writer.chains + chains).map(\.declaration).joined()
+                + (writer.chains + chains + aliases).map(\.declaration).joined()
                 + input.declarationIfUsed)
     }
 

@@ -183,6 +183,55 @@ open $office 5432
 closed $stranger 5432
 on1 iptables -F INPUT
 
+echo "== rules against all link-local addresses"
+calls() { "$@" timeout 2 busybox wget -q -O /dev/null "http://$called/"; }
+cluster client busybox httpd -p $lan:8000 -h "$work" && echo outside >"$work/index.html"
+on1 busybox httpd -p 198.18.0.11:8001 -h "$work"
+everything_works() {
+  for called in 127.0.0.1:8080 198.18.0.11:9000; do eventually 30 "$1: the node's call of $called" calls on1; done
+  for called in 198.18.0.11:8001 198.18.0.11:8080 $lan:8000; do
+    eventually 30 "$1: a task's call of $called" calls cluster enter 1 shop_local.1
+  done
+  open $stranger 8080 9000 9100
+  open $stranger6 8080
+}
+# The cloud's server is a stand-in on the test's own LAN.
+cluster client ip address add 169.254.7.7/32 dev eth0
+cluster client busybox httpd -p 169.254.7.7:8000 -h "$work"
+on1 ip route add 169.254.0.0/16 dev eth0
+called=169.254.7.7:8000
+eventually 30 "the link-local server" calls cluster enter 1 shop_local.1
+mkfifo "$work/request"
+cluster client socat -t 30 - TCP:198.18.0.11:9000 <"$work/request" >"$work/response" &
+caller=$!
+exec 7>"$work/request"
+on1 iptables-restore --noflush <<'END'
+*filter
+:Cloud - [0:0]
+-A OUTPUT -d 169.254.0.0/16 -j Cloud
+-A Cloud -d 169.254.0.0/16 -p tcp -j REJECT --reject-with tcp-reset
+-I DOCKER-USER -d 169.254.0.0/16 -j DROP
+-A DOCKER-USER -s 203.0.113.7 -j DROP
+COMMIT
+END
+everything_works iptables
+printf 'GET / HTTP/1.0\r\n\r\n' >&7
+exec 7>&-
+wait $caller
+finds hello <"$work/response" || fail "a connection from before the rules has ended"
+closed $office 8080
+called=169.254.7.7:8000
+! calls on1 && ! calls cluster enter 1 shop_local.1 || fail "the rules no longer guard the link-local server"
+on1 sh -c "iptables -F OUTPUT && iptables -F DOCKER-USER"
+for hook in prerouting:raw input:filter forward:10 output:mangle postrouting:filter; do
+  on1 nft "add table inet hard; add chain inet hard ${hook%:*} { type filter hook ${hook%:*} priority ${hook#*:}; }
+    add rule inet hard ${hook%:*} ip daddr 169.254.0.0/16 drop"
+  [[ $hook = post* ]] || on1 nft add rule inet hard "${hook%:*}" ip saddr 169.254.0.0/16 drop
+done
+everything_works nftables
+on1 nft delete table inet hard
+eventually 30 "the aliases' removal" has_no_table
+
 echo "== DOCKER-USER"
 on1 iptables -I DOCKER-USER -p tcp -m conntrack --ctorigdstport 8080 --ctdir ORIGINAL -s $office -j DROP
 on1 iptables -I DOCKER-USER -p tcp -m conntrack --ctorigdstport 5432 --ctdir ORIGINAL ! -s $office -j DROP

@@ -18,7 +18,9 @@ struct BaseChain {
 
     /// Nil for other chains, and for those that drop nothing and name no port.
     init?(_ name: String, of firewall: Firewall) {
-        guard let base = firewall.chains[name], let hook = base.hook, hook != .output else { return nil }
+        guard let base = firewall.chains[name], let hook = base.hook, hook == .input || hook == .forward else {
+            return nil
+        }
         var (pending, seen, rules): ([String], Set<String>, [Firewall.Rule]) = ([name], [name], [])
         while let next = pending.popLast() {
             for rule in firewall.chains[next]?.rules ?? [] {

@@ -3,6 +3,10 @@ package import SwarmCore
 extension FirewallMirror {
     /// What `doctor` says about the published ports. A closed port may be intended, so these are notes.
     package func findings(about ports: [RulePorts], isHeld: Bool) -> [Finding] {
+        linkFindings + restrictionFindings(about: ports, isHeld: isHeld)
+    }
+
+    private func restrictionFindings(about ports: [RulePorts], isHeld: Bool) -> [Finding] {
         restrictions.flatMap { restriction -> [Finding] in
             var seen: Set<RulePorts> = []
             let covered = ports.filter { restriction.covers($0) && seen.insert($0).inserted }

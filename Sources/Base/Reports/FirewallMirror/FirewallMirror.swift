@@ -25,11 +25,16 @@ package struct FirewallMirror: Sendable, Equatable {
     package private(set) var links = ["*"]
     package private(set) var stages: [Stage] = []
     package private(set) var restrictions: [FirewallSummary.Restriction] = []
+    package private(set) var aliases: [LinkAlias] = []
+    /// They name the rules against link-local addresses that swarmd's links do not get past.
+    private(set) var linkFindings: [Finding] = []
 
     /// Refuses nobody.
     package init() {}
 
     package init(_ host: HostFacts) {
+        let blocks = LinkLocalBlocks(host.firewalls)
+        (aliases, linkFindings) = (blocks.aliases, blocks.findings)
         let chains = (host.firewalls + host.ipv6Firewalls).flatMap { firewall in
             firewall.chains.keys.sorted().compactMap { BaseChain($0, of: firewall) }
         }
@@ -48,6 +53,12 @@ package struct FirewallMirror: Sendable, Equatable {
         judge(between: starts.sorted(), by: chains, on: host)
     }
 
+    package var withoutRefusals: FirewallMirror {
+        var open = FirewallMirror()
+        open.aliases = aliases
+        return open
+    }
+
     /// The position in `links` of the entry that covers the interface.
     package static func position(of link: String, in links: some Collection<String>) -> Int {
         links.prefix { !Firewall.Match.isInterface(link, $0) }.count
@@ -55,7 +66,7 @@ package struct FirewallMirror: Sendable, Equatable {
 
     /// All ports from one start up to the next meet the same rules.
     private mutating func judge(between starts: [Int], by chains: [BaseChain], on host: HostFacts) {
-        let entrances = HostEntrances(host, links: links)
+        let entrances = HostEntrances(host, links: links, aliases: aliases)
         var known: [[Bool]: PortJudgement] = [:]
         // The last two hold what follows for IPv6 from restrictions of IPv4.
         var all = (0...chains.count).flatMap { _ in [Stage(isIPv6: false), Stage(isIPv6: true)] }

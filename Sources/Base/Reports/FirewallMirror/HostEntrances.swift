@@ -13,8 +13,11 @@ struct HostEntrances {
     private let ipv6: [Entrance]
     /// Whether IPv6 clients can reach the host at all.
     let hasIPv6: Bool
+    private let linkSubnet: IPv4Subnet
 
-    init(_ host: HostFacts, links: [String]) {
+    init(_ host: HostFacts, links: [String], aliases: [LinkAlias]) {
+        let isAliased = aliases.contains { $0.hook == .forward && $0.address == .destination }
+        linkSubnet = isAliased ? LinkAlias.subnet : LinkAlias.realSubnet
         func entrance(_ interface: String, _ address: NumberSet) -> Entrance {
             Entrance(link: FirewallMirror.position(of: interface, in: links), address: address.first)
         }
@@ -44,7 +47,7 @@ struct HostEntrances {
     /// The destinations that a chain sees. A forward chain sees an address on one of swarmd's links.
     func destinations(at hook: Firewall.Hook, isIPv6: Bool) -> [UInt128] {
         guard hook == .forward else { return list(isIPv6: isIPv6).map(\.address) }
-        let subnet = isIPv6 ? IPSubnet("fd73:776d:6400::/48") : .v4(NetworkChecks.linkSubnet)
+        let subnet = isIPv6 ? IPSubnet("fd73:776d:6400::/48") : .v4(linkSubnet)
         return subnet.map { [NumberSet($0).first + 2] } ?? []
     }
 }

@@ -31,7 +31,7 @@ package struct UserChainReview {
         }
     }
 
-    private static let uplinks: IPv4Subnet = IPv4Subnet(Uplink(number: 0).hostAddress, prefixLength: 18)
+    private static let uplinks: IPv4Subnet = LinkAlias.realSubnet
     private static let dockerRange: IPv4Subnet = IPv4Subnet(IPv4Address(0xAC10_0000), prefixLength: 12)
 
     private let program: String
@@ -78,7 +78,8 @@ package struct UserChainReview {
     private var missedAddresses: Finding? {
         let blocked: [IPv4Subnet] = rules.filter { $0.mayBlock && $0.options["-s"] == nil }
             .filter { $0.options["-i"]?.hasPrefix("swm-") != true }.compactMap(\.destination)
-        guard !blocked.contains(where: Self.uplinks.overlaps),
+        // A rule for all link-local addresses sees the links' alias.
+        guard !blocked.contains(where: { $0.prefixLength != 16 && Self.uplinks.overlaps($0) }),
             let range = blocked.first(where: Self.dockerRange.overlaps)
         else { return nil }
         let missed: String =

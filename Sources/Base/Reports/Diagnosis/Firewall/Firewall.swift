@@ -23,7 +23,7 @@ package struct Firewall: Sendable {
         case iptables(command: String)
         case nftables(family: String, table: String)
     }
-    enum Hook: String, Sendable { case input, forward, output }
+    package enum Hook: String, Sendable { case prerouting, input, forward, output, postrouting }
     enum Verdict: Sendable, Equatable {
         case accept, drop, `return`
         case jump(String)
@@ -93,6 +93,7 @@ package struct Firewall: Sendable {
     struct Chain: Sendable {
         /// Nil for a chain that only other chains jump to.
         var hook: Hook?
+        var priority = 0
         var dropsByDefault = false
         var rules: [Rule] = []
     }

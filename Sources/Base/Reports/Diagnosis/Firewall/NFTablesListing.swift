@@ -35,6 +35,7 @@ package struct NFTablesListing: Sendable {
             } else if let chain = item["chain"], let name = chain["name"]?.text {
                 firewall.chains[name] = Firewall.Chain(
                     hook: chain["hook"]?.text.flatMap { Firewall.Hook(rawValue: $0) },
+                    priority: chain["prio"]?.integer.map { Int(clamping: $0) } ?? 0,
                     dropsByDefault: chain["policy"]?.text == "drop")
             }
         }

@@ -116,7 +116,7 @@ final class FirewallFeature: DaemonFeature {
     }
 
     private func publish(_ api: NodeAPI) async {
-        await kernel?.setMirror(isHeld ? FirewallMirror() : reading.mirror)
+        await kernel?.setMirror(isHeld ? reading.mirror.withoutRefusals : reading.mirror)
         let containers = isHeld && !reading.mirror.stages.isEmpty ? await containerPorts(api) : []
         var summary = FirewallSummary()
         summary.isHeld = isHeld
