@@ -112,7 +112,9 @@ extension EngineRoutes {
         // As Docker does: an empty list, which its client sends, shows no pool; an absent one shows the default.
         asked.defaultAddressPool = body.DefaultAddrPool ?? ["10.0.0.0/8"]
         for pool in asked.defaultAddressPool where IPv4Subnet(pool) == nil {
-            throw SwarmError(.invalidArgument, "invalid CIDR address: \(pool)")
+            guard IPv6Subnet(pool) != nil else { throw SwarmError(.invalidArgument, "invalid CIDR address: \(pool)") }
+            throw SwarmError(
+                .invalidArgument, "address pool \(pool) is IPv6: use an IPv4 pool, and create networks with --ipv6")
         }
         asked.subnetSize = body.SubnetSize ?? 0
         if asked.subnetSize > 30 {
