@@ -9,14 +9,26 @@ final class StreamService: Sendable {
     let view: ScopeBox
     let forwarder: Forwarder
     let responses: ElasticPool
-    /// The event loops also forward the queries of all other containers.
-    private let pace = Mutex(RateLimiter(burst: 500, interval: .microseconds(100)))
+    /// The event loops also serve all other containers, so this one's queries get a quarter of their time.
+    private static let slowdown = 4
+    static let burst = Duration.milliseconds(20)
+    /// When the time that its queries have taken is made up for.
+    private let recoveredAt = Mutex(Instant.now())
 
     init(shared: SharedNames, view: ScopeBox, forwarder: Forwarder, responses: ElasticPool) {
         (self.shared, self.view, self.forwarder, self.responses) = (shared, view, forwarder, responses)
     }
 
-    func admitsQuery() -> Bool { pace.withLock { $0.admits(at: .now()) } }
+    /// Runs `work`, or returns false if the container has to wait.
+    func paced(_ work: () -> Void) -> Bool {
+        let start = Instant.now()
+        guard recoveredAt.withLock({ $0 - start < Self.burst }) else { return false }
+        work()
+        // A loop that the kernel has held up must not stop the container for long.
+        let cost = min((Instant.now() - start) * Self.slowdown, Self.burst)
+        recoveredAt.withLock { $0 = max($0, start) + cost }
+        return true
+    }
 }
 
 /// Queries over TCP: two bytes of length before each message (RFC 1035 §4.2.2), several on one connection.
@@ -34,7 +46,6 @@ final class StreamHandler: ChannelDuplexHandler {
     private static let unreadBytesMax = 8 << 10
     /// What a queued response costs beyond its bytes.
     private static let overheadBytes = 512
-    private static let paceDelay = TimeAmount.milliseconds(50)
 
     private let service: StreamService
     /// Nil once the connection is closed.
@@ -99,19 +110,21 @@ final class StreamHandler: ChannelDuplexHandler {
             }
             guard buffer.readableBytes >= 2 + length else { break }
             guard !isPaced, pending < Self.pendingMax, unreadBytes < Self.unreadBytesMax else { return false }
-            guard service.admitsQuery() else {
+            let isAnswered = service.paced {
+                buffer.moveReaderIndex(forwardBy: 2)
+                answer(buffer.readBytes(length: length) ?? [], on: context.eventLoop)
+            }
+            guard isAnswered else {
                 pause(on: context.eventLoop)
                 return false
             }
-            buffer.moveReaderIndex(forwardBy: 2)
-            answer(buffer.readBytes(length: length) ?? [], on: context.eventLoop)
         }
         return context != nil
     }
 
     private func pause(on loop: any EventLoop) {
         isPaced = true
-        loop.assumeIsolated().scheduleTask(in: Self.paceDelay) {
+        loop.assumeIsolated().scheduleTask(in: TimeAmount(StreamService.burst)) {
             self.isPaced = false
             self.proceed()
         }
