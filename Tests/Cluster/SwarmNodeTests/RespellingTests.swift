@@ -1,3 +1,4 @@
+import Ports
 import Store
 import SwarmCore
 import SwarmModel
