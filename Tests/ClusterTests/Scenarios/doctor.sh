@@ -18,7 +18,21 @@ reports() {
 is "the soft descriptor limit" "$(ulimit -Hn)" "$(awk '/open files/ { print $4 }' "/proc/$pid/limits")"
 ctl service create -d --name web --stop-signal KILL -p 8080:80 -p 5300:53/udp busybox:latest sleep 1000 >/dev/null
 eventually 20 "the task" runs web 1
+# Whatever a trial container could leave on the node.
+traces() {
+  on_host 1 sh -c 'nft --stateless list ruleset; ip -o link | cut -d: -f2; ss -Htuna state listening state closed; cut -d" " -f2 /proc/mounts'
+  find "$CLUSTER_DIR/n1" "/proc/$(cat "$CLUSTER_DIR/n1/holder.pid")/root/run/" /sys/fs/cgroup/{,*/}"$CLUSTER_NAME-1" \
+    -name 'doctor*' 2>/dev/null || true
+  ls "$CLUSTER_DIR"/n1/data/containerd/*.overlayfs/snapshots
+}
+is_as_before() { diff <(echo "$before") <(traces); }
+before=$(traces)
 is_healthy || fail "a healthy node has problems"
+for words in "a trial container starts" "resolves a service's name" "a published port answers"; do
+  finds "^ok .*$words" "$CLUSTER_DIR/report" || fail "'$words' is missing from: $(cat "$CLUSTER_DIR/report")"
+done
+eventually 5 "the end of all traces of the trial" is_as_before
+[ "$(cat /proc/sys/fs/inotify/max_user_instances)" -ge 8192 ] || fail "the limit on inotify instances was not raised"
 
 # The remedy for blocked ports is a command that works.
 follow_remedy() {
@@ -42,6 +56,33 @@ follow_remedy
 in_node iptables-nft -A INPUT -p udp -m multiport --dports 4789,4790 -j DROP
 reports "iptables-nft blocks 4789/udp"
 follow_remedy
+
+# Only a real call finds these rules, which name neither a published port nor a link.
+in_node iptables-nft -A OUTPUT -p tcp --syn ! -d 198.18.0.0/24 -j REJECT
+reports "this node cannot call a port that the node publishes" "connection refused"
+follow_remedy
+in_node iptables-nft -F OUTPUT
+in_node nft -f - <<<'table ip late { chain post { type filter hook postrouting priority 0; meta iif != 0 tcp flags syn drop; }; }'
+reports "a container cannot call a port that the node publishes" "does not answer"
+
+# That trial takes seconds. Meanwhile its port is closed to others, and then the daemon dies.
+ctl doctor >/dev/null 2>&1 &
+interrupted=$!
+trial_port() { in_node nft list map inet swarmd admission | grep -oP 'tcp \. \K\d+(?= : goto admit_doctor)'; }
+is_trying() { on_host 1 test -s /run/swarmd/doctor/output; }
+eventually 10 "the trial's program" is_trying
+cluster stop 1
+wait $interrupted || true
+in_node nft delete table ip late
+port=$(trial_port)
+is "the node's call of the trial's port" swarm-trial "$(in_node busybox nc -w 3 198.18.0.11 "$port" </dev/null)"
+! cluster client busybox nc -w 3 198.18.0.11 "$port" </dev/null 2>/dev/null || fail "the trial's port is open to others"
+in_node nft flush table ip filter
+in_node nft delete table inet guard
+cluster start 1
+has_no_trace() { ! traces | finds doctor; }
+eventually 10 "the removal of the interrupted trial" has_no_trace
+eventually 10 "the task after the restart" runs web 1
 
 in_node ip route add 10.254.0.0/15 via 198.18.0.200
 reports "network ingress" "10.254.0.0/15 on eth0"
@@ -112,3 +153,10 @@ for _ in range(201):
     response = clients[-1].recv(4096)
 assert response.startswith(b"HTTP/1.1 503") and b"at most 200 API clients" in response, response
 PYTHON
+
+# Like ZFS before 2.2, ramfs takes an overlay's mount but not its renames. That daemon is in no swarm.
+cluster kill 1
+mkdir "$CLUSTER_DIR/ram"
+echo "mount -t ramfs ramfs $CLUSTER_DIR/ram && exec \"\$@\"" >"$CLUSTER_DIR/boot"
+DAEMON_WRAP="sh $CLUSTER_DIR/boot" DAEMON_ARGS="--data-dir $CLUSTER_DIR/ram/data" cluster start 1
+reports "is on ramfs, which cannot hold the writable layers"
