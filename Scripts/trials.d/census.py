@@ -1,6 +1,7 @@
 """Counts what a node and the swarm hold, so that a long trial can see what grows."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -16,6 +17,9 @@ KERNEL_LISTS = {
     "forwarding entries": "bridge fdb",
     "lines of rules": "nft --stateless list ruleset",
 }
+# The test bed has permanent neighbours of its own, a bridge forgets what it has learned, and a balancer keeps a limited
+# number of spare chains.
+UNCOUNTED = re.compile(r" dev eth0 lladdr | master br0 *$|\bk\d+_\d+\b|numgen inc mod \d+ goto backend|^\s*}?$")
 
 
 def lines(*command: object) -> list[str]:
@@ -23,11 +27,11 @@ def lines(*command: object) -> list[str]:
 
 
 def files_in(directory: Path) -> int:
-    """Leaves out the containers' own file systems."""
+    """Leaves out the containers' own file systems, and the fixed directories that are made at their first use."""
     count = 0
     for _, directories, files in os.walk(directory):
         directories[:] = [name for name in directories if name != "rootfs"]
-        count += len(directories) + len(files)
+        count += sum(not re.fullmatch(r"\.?[a-z]+", name) for name in directories) + len(files)
     return count
 
 
@@ -58,8 +62,7 @@ def of_node(ground: Ground, node: int) -> dict[str, int]:
     namespaces = [process / "ns/net", *(run / "network/networks").iterdir()]
     for name, command in KERNEL_LISTS.items():
         found = [line for space in namespaces for line in lines("nsenter", f"--net={space}", *command.split())]
-        # The test bed has permanent neighbours of its own.
-        counts[name] = sum(" dev eth0 lladdr " not in line for line in found)
+        counts[name] = sum(not UNCOUNTED.search(line) for line in found)
     ctr = ["ctr", "--address", run / "containerd.sock"]
     spaces = lines(*ctr, "namespaces", "ls", "--quiet")
     for kind in "snapshots", "leases", "content":

@@ -7,31 +7,33 @@ from ground import Late, Refused, addresses, now, processes, wait_for
 class Writer:
     """Creates, scales and removes services of its own, one after the other, and knows what each must be in the end."""
 
-    def __init__(self, ground, number, network):
-        self.ground, self.number, self.network = ground, number, network
+    def __init__(self, ground, number, network, pause=0.1):
+        self.ground, self.number, self.network, self.pause = ground, number, network, pause
         self.wanted = {}            # name -> the replicas that may be true: more than one while an answer is missing
         self.counts, self.errors = collections.Counter(), collections.Counter()
+        self.random, self.serial = random.Random(number), 0
+        self.start()
+
+    def start(self):
         self.stopped = False
-        self.random = random.Random(number)
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
     def run(self):
-        serial = 0
         while not self.stopped:
             settled = [n for n, r in self.wanted.items() if len(r) == 1 and r != {None}]
             choice = self.random.random()
             try:
                 if choice < 0.4 and len(settled) < 4 or not settled:
-                    serial += 1
-                    self.change(f"s{self.number}-{serial}", self.random.choice([0, 1, 2]), "create")
+                    self.serial += 1
+                    self.change(f"s{self.number}-{self.serial}", self.random.choice([0, 1, 2]), "create")
                 elif choice < 0.75:
                     self.change(self.random.choice(settled), self.random.choice([0, 1, 2, 3]), "scale")
                 else:
                     self.change(self.random.choice(settled), None, "remove")
             except (OSError, Refused) as error:
                 self.errors[f"{str(error)[:90]}"] += 1
-            time.sleep(0.1)
+            time.sleep(self.pause)
 
     def change(self, name, replicas, kind):
         before = self.wanted.get(name, {None})

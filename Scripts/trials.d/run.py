@@ -1,7 +1,7 @@
 """Runs one trial on a fresh cluster and prints what it found. Called by Scripts/trials."""
 import argparse, concurrent.futures, os, subprocess, sys, traceback
 import deaths, endurance, failover, followers, lossless, outages, security, speed, volume_moves, volume_speed, wide
-import year
+import chaos, year
 from ground import Ground, Late, Refused
 from report import Report
 
@@ -15,6 +15,7 @@ TRIALS = {
     "managers-down": (deaths.managers_down, 5, 3, 20, "all managers stop for 90 s (--seconds); even rounds move them"),
     "load": (deaths.load, 5, 3, 1, "300 requests/s through each node's port during the first four trials"),
     "rolling-kill": (endurance.rolling_kill, 5, 3, 1, "kill -9 of daemons in turn for 600 s (--seconds) under writes"),
+    "chaos": (chaos.chaos, 4, 3, 22, "kills, freezes, cuts, full disks and power losses (--seed) under writes"),
     "lossless": (lossless.rolling_updates, 3, 3, 100, "rolling updates, with 2,000 requests for each; none may fail"),
     "quorum-loss": (endurance.quorum_loss, 5, 3, 1, "two of three managers are lost for good; force-new-cluster"),
     "volume-moves": (volume_moves.moves, 3, 3, 20, "PostgreSQL moves under writes and random kills (--seed); then SQLite"),
@@ -86,13 +87,15 @@ if __name__ == "__main__":
     parser.add_argument("--rate", type=float, default=0, help="requests a second meanwhile, summed over all nodes' ports")
     parser.add_argument("--moved", action="store_true", help="managers-down, one round: restart at other addresses")
     parser.add_argument("--engine", choices=["ours", "docker"], default="ours", help="docker: against Docker Swarm")
-    parser.add_argument("--seed", type=int, help="volume-moves: repeat the choices of an earlier run")
+    parser.add_argument("--seed", type=int, help="chaos, volume-moves: repeat the choices of an earlier run")
     parser.add_argument("--keep", action="store_true", help="keep the cluster afterwards")
     parser.add_argument("--nodes", type=int, help="number of nodes")
     wide.add_options(parser)
     options = parser.parse_args()
     if options.name == "wide":
         wide.prepare(parser, options)
+    if options.name == "chaos":
+        chaos.prepare(parser, options)
     if options.name == "year":
         year.prepare(parser, options)
     options.count = options.count or TRIALS[options.name][3]
