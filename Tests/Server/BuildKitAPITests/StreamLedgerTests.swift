@@ -5,7 +5,9 @@ import Testing
 @testable import BuildKitAPI
 
 struct StreamLedgerTests {
-    private let (data, headers, reset): (UInt32, UInt32, UInt32) = (0, 1, 3)
+    private let data: UInt32 = 0
+    private let headers: UInt32 = 1
+    private let reset: UInt32 = 3
 
     private func frame(_ kind: UInt32, _ stream: UInt32, bytes: Int = 0, isLast: Bool = false) -> ByteBuffer {
         var frame = ByteBuffer()

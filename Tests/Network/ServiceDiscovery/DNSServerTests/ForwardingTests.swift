@@ -184,7 +184,8 @@ private final class NamespaceServer: ChannelInboundHandler, Sendable {
     @Test func `a container's own options replace the host's`() {
         let host = ResolverConfiguration(nameservers: ["192.0.2.1"], options: ["rotate"])
         func options(_ own: [String]) -> ForwardingOptions {
-            UpstreamRoute(ScopeBox.View(scope: ResolverScope(networks: [], options: own)), host: host).options
+            UpstreamRoute(ScopeBox.View(containerID: "c", scope: ResolverScope(networks: [], options: own)), host: host)
+                .options
         }
         #expect(options([]) == ForwardingOptions(["rotate"]))
         #expect(options(["timeout:1"]) == ForwardingOptions(["timeout:1"]))
