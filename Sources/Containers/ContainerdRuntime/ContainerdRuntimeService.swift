@@ -85,7 +85,8 @@ package actor ContainerdRuntimeService {
         } else {
             client = try ContainerdClient(socket: supervisor?.socket ?? "")
         }
-        images = ImageService(client: client, logger: logger, settings: configuration.registries)
+        images = ImageService(
+            client: client, logger: logger, settings: configuration.registries, root: configuration.imageDirectory)
         runc = RuncState(
             directory: configuration.runDirectory + "/runc/" + client.namespace, notes: recordFiles.privateDirectory)
         monitor = ContainerdMonitor(client: client, supervisor: supervisor, logger: logger)

@@ -61,6 +61,8 @@ package actor ContainerdSupervisor {
             logger.info("using the running containerd", metadata: ["process.id": "\(adopted)"])
             try await waitForSocket()
         } else {
+            // No download is ever resumed, and containerd never collects one whose name a power loss has taken.
+            try? FileManager.default.removeItem(atPath: root + "/io.containerd.content.v1.content/ingest")
             try await launch(RuntimePrograms(configured).containerd())
         }
         watcher = Task { await self.watch() }

@@ -15,6 +15,7 @@ extension ContainerTree {
             Inflate.ifCompressed(archive), keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
         var writer = TreeWriter(root: root, base: path, owner: owner)
         writer.mountPoints = mountPoints
+        var previous: TreeWriter.Place?
         var written = UnsyncedFiles(except: isTemporary ? root : nil)
         // The directories around the current entry. Filling one changes its time, so that is set when it is left.
         var unfinished: [TarEntry] = []
@@ -24,7 +25,8 @@ extension ContainerTree {
             while let folder = unfinished.last, !entry.name.utf8.starts(with: (folder.name + "/").utf8) {
                 writer.setTime(of: unfinished.removeLast())
             }
-            let place = try writer.place(of: entry)
+            let place = try writer.place(of: entry, after: previous)
+            previous = place
             written.add(place.name, in: place.folder)
             if let file = try writer.add(entry, keepsKinds: options.keepsKinds, at: place) {
                 do { try await reader.read { try file.write($0) } } catch {

@@ -31,6 +31,11 @@ package struct TreeWriter: Sendable {
         }
     }
 
+    /// Where an entry goes: a name in the folder at `path`.
+    struct Place: Sendable {
+        let path: String, folder: OpenDirectory, name: String
+    }
+
     private let root: String
     private let base: String
     private let owner: Owner?
@@ -48,15 +53,24 @@ package struct TreeWriter: Sendable {
         try add(entry, keepsKinds: keepsKinds, at: place(of: entry))
     }
 
-    /// The folder of an entry, which is created if it is missing, and the entry's name in it.
-    func place(of entry: TarEntry) throws(SwarmError) -> (folder: OpenDirectory, name: String) {
-        let (folder, name) = ContainerTree.split(base + entry.name)
-        return (try makeDirectories(folder), name)
+    /// Opens the folder of an entry, and creates it if it is missing.
+    ///
+    /// Most entries lie beside or inside the `previous` one, which spares the kernel a walk from the root.
+    func place(of entry: TarEntry, after previous: Place? = nil) throws(SwarmError) -> Place {
+        let (path, name) = ContainerTree.split(base + entry.name)
+        // By bytes, as the kernel does: two spellings of one accented letter are equal strings.
+        func isSame(_ first: String, _ second: String) -> Bool { unsafe strcmp(first, second) == 0 }
+        var folder: OpenDirectory?
+        if let previous, isSame(path, previous.path) {
+            folder = previous.folder
+        } else if let previous, isSame(path, previous.path + previous.name + "/") {
+            folder = try? previous.folder.directory(FileName(previous.name))
+        }
+        if let folder { return Place(path: path, folder: folder, name: name) }
+        return Place(path: path, folder: try makeDirectories(path), name: name)
     }
 
-    func add(
-        _ entry: TarEntry, keepsKinds: Bool, at place: (folder: OpenDirectory, name: String)
-    ) throws(SwarmError) -> PendingFile? {
+    func add(_ entry: TarEntry, keepsKinds: Bool, at place: Place) throws(SwarmError) -> PendingFile? {
         var entry: TarEntry = entry
         if let owner { (entry.uid, entry.gid) = (Int64(owner.uid), Int64(owner.gid)) }
         let path: String = base + entry.name

@@ -25,7 +25,7 @@ struct BlobFiles: Sendable {
         do {
             try await ContentWriter(client: client, lease: "").stream(digest, size: 1) { _ in }
             return true
-        } catch where error.code == .notFound {
+        } catch  where error.code == .notFound {
             return false
         }
     }
@@ -48,7 +48,7 @@ struct BlobFiles: Sendable {
                     _ = try await client.content.delete(.with { $0.digest = digest }, options: ContainerdClient.quick)
                 }
                 lost.append(digest)
-            } catch where error.code == .notFound {
+            } catch  where error.code == .notFound {
                 // containerd has collected it since the listing.
             }
         }

@@ -201,9 +201,11 @@ package struct ImageCollector: Sendable {
 
 extension ContainerdRuntimeService {
     /// Has the images and the containers' writable layers.
-    package nonisolated var imageDirectory: String {
-        (configuration.containerdSocket == nil ? configuration.dataDirectory : "/var/lib") + "/containerd"
-    }
+    package nonisolated var imageDirectory: String { configuration.imageDirectory }
 
     fileprivate var imagesInUse: Set<String> { Set(table.entries.values.compactMap(\.record?.imageID)) }
+}
+
+extension RuntimeConfiguration {
+    var imageDirectory: String { (containerdSocket == nil ? dataDirectory : "/var/lib") + "/containerd" }
 }

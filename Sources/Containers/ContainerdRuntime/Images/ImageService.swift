@@ -47,6 +47,7 @@ package actor ImageService {
     nonisolated let client: ContainerdClient
     nonisolated let logger: Logger
     nonisolated let settings: RegistrySettings
+    nonisolated let blobFiles: BlobFiles
     static let snapshotter = "overlayfs"
 
     nonisolated let flights = PullFlights()
@@ -80,8 +81,10 @@ package actor ImageService {
     private(set) var freeSpace: (@Sendable () async -> Bool)?
     private(set) var peers: (any ImagePeers)?
 
-    package init(client: ContainerdClient, logger: Logger, settings: RegistrySettings = .init()) {
+    /// `root` is containerd's directory.
+    package init(client: ContainerdClient, logger: Logger, settings: RegistrySettings = .init(), root: String? = nil) {
         (self.client, self.logger, self.settings) = (client, logger, settings)
+        blobFiles = BlobFiles(client: client, root: root)
     }
 
     /// - Parameters:
@@ -98,7 +101,6 @@ package actor ImageService {
     func onFullDisk(_ freeSpace: @escaping @Sendable () async -> Bool) { self.freeSpace = freeSpace }
     func setPeers(_ peers: any ImagePeers) { self.peers = peers }
     func setDirectory(_ path: String) { directory = path }
-    var blobFiles: BlobFiles { BlobFiles(client: client, root: directory) }
 
     func keepingReserve<Value: Sendable>(
         _ subject: String, _ work: @escaping @Sendable () async throws(SwarmError) -> Value
@@ -410,13 +412,14 @@ package actor ImageService {
     private nonisolated func clearUnfinished() async {
         do {
             try await containerd("Leases.List") {
-                let leases = try await client.leases.list(.init(), options: ContainerdClient.quick).leases
-                for lease in leases where lease.id.hasPrefix(Self.leasePrefix) {
-                    _ = try await client.leases.delete(.with { $0.id = lease.id }, options: ContainerdClient.slow)
-                }
+                // These go first, because containerd's collector cannot name one whose files a power loss has emptied.
                 let ingests = try await client.content.listStatuses(.init(), options: ContainerdClient.quick).statuses
                 for ingest in ingests where ingest.ref.hasPrefix("ingest-") {
                     _ = try await client.content.abort(.with { $0.ref = ingest.ref }, options: ContainerdClient.quick)
+                }
+                let leases = try await client.leases.list(.init(), options: ContainerdClient.quick).leases
+                for lease in leases where lease.id.hasPrefix(Self.leasePrefix) {
+                    _ = try await client.leases.delete(.with { $0.id = lease.id }, options: ContainerdClient.slow)
                 }
             }
             for digest in try await blobFiles.forgetLost() {
