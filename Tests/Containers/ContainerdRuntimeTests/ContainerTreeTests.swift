@@ -35,6 +35,14 @@ import Testing
         #expect(try status("%h", "g") == ["2"])
     }
 
+    @Test func `missing parents are made deep down and behind a link, and similar names stay apart`() async throws {
+        let deep = String(repeating: "d/", count: 1900) + "f"
+        let names = [deep, "l/new/er/f", "\u{e9}/f", "e\u{301}/f"]
+        try await write([entry("l", .symbolicLink, to: "/to")] + names.map { entry($0, .file) })
+        #expect(try status("%F", "\(deep) new/er/f \u{e9}/f e\u{301}/f").count == 4)
+        try Shell.run("rm -r \(folder)/root/to/d")
+    }
+
     @Test func `directories and links keep their times, and an owner replaces the archive's`() async throws {
         let entries = [entry("d", .folder), entry("d/e", .folder), entry("d/e/f", .file), entry("d/g", .file)]
         try await write(entries + [entry("l", .symbolicLink, to: "d")], owner: (5, 6))
