@@ -92,8 +92,8 @@ REFUSED: dict[str, Callable[[], Files]] = {
     "all-ports": lambda: services(200, "ports: ['1-65535:1-65535']"),
     "port-ranges": lambda: services(200, "ports: ['1-16000:1-16000']"),
     "extended-ports": lambda: extending(200, "ports: ['1-16000:1-16000']"),
-    "volume-labels": lambda: services(3000, "volumes: ['v:/v']")
-    + f"volumes: {{v: {{labels: {{{flow(5000, 'k#: v')}}}}}}}\n",
+    "volume-labels": lambda: services(3000, "volumes: ['vv:/v']")
+    + f"volumes: {{vv: {{labels: {{{flow(5000, 'k#: v')}}}}}}}\n",
     "config-files": lambda: {"": service("", f"configs: {{{flow(5000, 'c#: {file: c}')}}}\n"), "c": LARGE * 10},
 }
 # Only a translation copies these.

@@ -39,7 +39,7 @@ def run(folder: str, words: list[str]) -> Cost:
                                  cwd=folder, stdout=subprocess.DEVNULL, stderr=errors, preexec_fn=confine)
         _, status, usage = os.wait4(child.pid, 0)
         errors.seek(max(0, errors.tell() - 1000))
-        last = errors.read().decode(errors="replace").strip().rpartition("\n")[2] or "no error"
+        last = errors.read().decode(errors="replace").strip().replace("\n", " | ") or "no error"
     return Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024, last if os.WIFEXITED(status) else "")
 
 

@@ -58,10 +58,10 @@ package struct ImageDocument: Sendable {
     var directory: String { settings["WorkingDir"]?.text ?? "" }
     var shell: [String] { settings["Shell"].strings.isEmpty ? ["/bin/sh", "-c"] : settings["Shell"].strings }
 
-    /// What a stage pays for starting from a copy of this.
+    /// What a stage pays for starting from a copy of this. It has each variable twice.
     var copiedBytes: Int {
         environment.reduce(labels.count + ports.count + volumes.count) {
-            $0 + ExpansionBudget.itemBytes + $1.utf8.count
+            $0 + ExpansionBudget.itemBytes + 2 * $1.utf8.count
         }
     }
 

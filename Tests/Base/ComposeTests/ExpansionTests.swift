@@ -82,8 +82,8 @@ import Testing
     }
 
     @Test func `mounts pay for their volume, and configs for their file`() {
-        let volume = "volumes: {v: {labels: {a: \(Self.long)}}}"
-        expectRefusal(Self.services(400, "volumes: ['v:/v']") + volume, "more than 32 MiB of text")
+        let volume = "volumes: {data: {labels: {a: \(Self.long)}}}"
+        expectRefusal(Self.services(400, "volumes: ['data:/v']") + volume, "more than 32 MiB of text")
         let configs = "configs: {\(Self.each(700, "c#: {file: c}"))}"
         expectRefusal(configs, "more than 64 MiB together", files: ["/p/c": Self.long])
     }

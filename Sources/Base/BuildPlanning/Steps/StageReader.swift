@@ -31,8 +31,8 @@ struct StageReader {
     }
 
     mutating func read(_ instruction: Instruction) throws(SwarmError) -> BuildStep.Action? {
-        // Each step may keep a copy of the variables, the directory and the shell.
-        try expansion.budget.spend(expansion.variables.count + image.directory.utf8.count + image.shell.count)
+        // Each step may keep a copy of the variables, the directory and the shell. A path is read twice.
+        try expansion.budget.spend(expansion.variables.count + 2 * image.directory.utf8.count + image.shell.count)
         let text = instruction.arguments
         switch instruction.keyword {
         case "RUN": return .run(try RunStep(instruction, in: self))

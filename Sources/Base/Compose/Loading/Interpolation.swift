@@ -41,13 +41,16 @@ struct Interpolation {
         guard text.utf8.contains(UInt8(ascii: "$")) else { return text }
         if let refusal = budget.refusal { throw Problem(message: refusal.message) }
         let bytes = Array(text.utf8)
-        // An unoptimized `switch dialect` holds a copy of `self`, so each text would copy `asked`.
-        let isDocker = dialect == .docker
-        let result = isDocker ? try docker(bytes, text) : try specification(bytes[...], depth: 0)
+        let result =
+            switch dialect {
+            case .docker: try docker(bytes, text)
+            case .specification: try specification(bytes[...], depth: 0)
+            }
         return String(decoding: result, as: UTF8.self)
     }
 
-    private func append(_ more: some Collection<UInt8>, to result: inout [UInt8]) throws(Problem) {
+    /// Without `mutating`, a call would copy `self` before its argument changes `asked`, and so copy that too.
+    private mutating func append(_ more: some Collection<UInt8>, to result: inout [UInt8]) throws(Problem) {
         budget.spend(more.count, on: .text, at: nil)
         if let refusal = budget.refusal { throw Problem(message: refusal.message) }
         guard result.count + more.count <= StackLimits.interpolatedBytesMax else {

@@ -119,22 +119,31 @@ extension StackLoader {
             return tree
         }
         var sections = References.sections.reduce(into: [String: EntryTable]()) { $0[$1] = EntryTable(tree[$1]) }
-        for (index, include) in includes.enumerated() {
-            let place = "include.\(index)"
-            guard let other = includedTree(include, place, path, context) else { continue }
+        // All files are paid for before the first one is checked.
+        let inclusions = includes.enumerated().compactMap { inclusion($1, "include.\($0)", path, context) }
+        for inclusion in inclusions where !budget.isExhausted {
+            guard let other = includedTree(inclusion, from: context.directory) else { continue }
             for section in References.sections {
                 guard let incoming = other[section]?.entries else { continue }
                 if tree[section] == nil { tree[section] = Value(.map([]), at: other.position) }
-                add(incoming, to: &sections[section, default: EntryTable()], section, place)
+                add(incoming, to: &sections[section, default: EntryTable()], section, inclusion.place)
             }
         }
         for (section, table) in sections where !table.entries.isEmpty { tree[section]?.content = .map(table.entries) }
         return tree
     }
 
-    private mutating func includedTree(
+    /// One item of `include`, with its files parsed.
+    private struct Inclusion {
+        var place: String
+        var context: FileContext
+        var envFiles: [Value]?
+        var documents: [(path: String, raw: Value)] = []
+    }
+
+    private mutating func inclusion(
         _ include: Value, _ place: String, _ path: String, _ context: FileContext
-    ) -> Value? {
+    ) -> Inclusion? {
         let names = include["path"]?.list ?? []
         let paths = names.map { FilePath.resolve($0.string ?? "", from: context.directory, home: options.home) }
         guard let first = paths.first else { return nil }
@@ -152,10 +161,20 @@ extension StackLoader {
                 return nil
             }
         }
-        addVariables(to: &inner, envFile: include["env_file"]?.list, from: context.directory)
-        var merged: Value?
+        var inclusion = Inclusion(place: place, context: inner, envFiles: include["env_file"]?.list)
         for (name, path) in zip(names, paths) {
-            guard let tree = tree(path, shownAs: name.string ?? path, at: name.position, inner) else { return nil }
+            guard let raw = parsed(path, shownAs: name.string ?? path, at: name.position) else { return nil }
+            inclusion.documents.append((path, raw))
+        }
+        return inclusion
+    }
+
+    private mutating func includedTree(_ inclusion: Inclusion, from directory: String) -> Value? {
+        var inner = inclusion.context
+        addVariables(to: &inner, envFile: inclusion.envFiles, from: directory)
+        var merged: Value?
+        for (path, raw) in inclusion.documents {
+            guard let tree = tree(raw, path, inner) else { return nil }
             merged = merged.map { Merge(dialect: .specification).files($0, tree) } ?? tree
         }
         guard !budget.isExhausted, var result = merged?.withoutDirectives else { return nil }

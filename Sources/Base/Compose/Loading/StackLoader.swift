@@ -11,6 +11,8 @@ package struct StackLoader {
     var deprecatedOptions: [String: String] = [:]
     private var pathsRead: Set<String> = []
     private var oversizedPaths: Set<String> = []
+    /// The files that were parsed, by their path and name, with their size.
+    private var documents: [[String]: (raw: Value, extent: Extent, fileBytes: Int)] = [:]
     let budget = StackBudget()
     /// The contents of files of variables, by path.
     var variableFileBytes: [String: [UInt8]] = [:]
@@ -153,13 +155,7 @@ package struct StackLoader {
 
     /// A file's tree, checked, in canonical form, with its includes and extensions put in; nil when it has errors
     /// that leave nothing to go on with.
-    mutating func tree(
-        _ path: String, shownAs name: String, at position: Position?, _ context: FileContext
-    ) -> Value? {
-        parsed(path, shownAs: name, at: position).flatMap { tree($0, path, context) }
-    }
-
-    private mutating func tree(_ raw: Value, _ path: String, _ context: FileContext) -> Value? {
+    mutating func tree(_ raw: Value, _ path: String, _ context: FileContext) -> Value? {
         guard var tree = checked(raw, context) else { return nil }
         if isDocker {
             resolveEnvironment(&tree, context)
@@ -179,6 +175,10 @@ package struct StackLoader {
     }
 
     private mutating func document(_ path: String, shownAs name: String, at position: Position?) -> Value? {
+        if let (raw, extent, fileBytes) = documents[[path, name]], path != "-" {
+            return budget.spend(fileBytes, on: .fileBytes, at: position) && budget.spend(extent, at: position)
+                ? raw : nil
+        }
         guard let bytes = bytes(path, shownAs: name, at: position) else { return nil }
         do throws(YAMLProblem) {
             let (document, reader) = try YAMLReader.parse(bytes, file: name, allowsRepeatedMerges: !isDocker)
@@ -194,7 +194,9 @@ package struct StackLoader {
                     at: document?.position ?? Position(file: name), "top-level object must be a mapping")
                 return nil
             }
-            return budget.spend(Extent(of: document), at: position ?? document.position) ? document : nil
+            let extent = Extent(of: document)
+            documents[[path, name]] = (document, extent, bytes.count)
+            return budget.spend(extent, at: position ?? document.position) ? document : nil
         } catch {
             // A file that fails has cost as much as one that is read, and may be included again.
             budget.spend(error.valueCount, on: .values, at: error.position)
