@@ -92,6 +92,7 @@ package enum Daemon {
         try await service.start()
         if configuration.removesEverything {
             for info in try await service.containers() { try await service.remove(info.id, force: true) }
+            await service.removeTrial()
             await service.shutdown(everything: true)
             await WireGuardMesh(wireGuard, logger: logger).remove()
             await network.shutdown(removeEverything: true)

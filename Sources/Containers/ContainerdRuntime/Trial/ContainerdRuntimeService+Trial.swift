@@ -35,7 +35,6 @@ extension ContainerdRuntimeService {
             outcome = error.isUnanswered ? .inconclusive(error.description) : .noContainer(error.description)
         }
         await removeTrial()
-        hasGarbage = true
         return outcome
     }
 
@@ -43,6 +42,7 @@ extension ContainerdRuntimeService {
     package func removeTrial() async {
         await trialContainer.remove()
         await TrialLayers(client: programs.trialClient).remove()
+        hasGarbage = true
     }
 
     /// Returns nil once the program runs.
@@ -62,6 +62,8 @@ extension ContainerdRuntimeService {
         }
         var spec = ContainerSpec(image: "", args: [TrialProgram.path] + arguments)
         (spec.env, spec.capabilityDrop) = (environment, ["ALL"])
+        // If memory runs out, the kernel kills it before any task.
+        spec.oomScoreAdj = 1000
         var specification = try container.specification(
             spec, network: .namespace(path: namespace), hasAppArmor: AppArmorLoader.isAvailable)
         let resolver = container.directory + "/resolv.conf"

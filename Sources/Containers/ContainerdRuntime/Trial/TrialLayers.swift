@@ -42,7 +42,7 @@ struct TrialLayers: Sendable {
     ///
     /// The mount alone proves little: on ZFS before 2.2 it succeeds, and containers then cannot rename a file.
     static func failure(of mounts: [Containerd_Types_Mount], at root: String) -> String? {
-        func failure(_ action: String) -> String { "cannot \(action): \(SystemError(errno))" }
+        func failure(_ action: String, _ number: Int32 = errno) -> String { "cannot \(action): \(SystemError(number))" }
         guard let layers = mounts.first else { return nil }
         let options = layers.options.filter { $0 != "rw" }.joined(separator: ",")
         guard unsafe mount(layers.source, root, layers.type, 0, options) == 0 else { return failure("mount one") }

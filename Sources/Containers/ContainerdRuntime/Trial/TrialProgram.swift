@@ -69,14 +69,19 @@ package enum TrialProgram {
 
     private static func call(_ address: IPv4Address, port: UInt16) -> String? {
         let place = "\(address):\(port)"
+        func failure(_ number: Int32) -> String { "\(place): \(SystemError(number))" }
         let client = unsafe clinux_open_connected(address.description, port, true)
-        guard client >= 0 else { return "\(place): \(SystemError(errno))" }
+        guard client >= 0 else { return failure(errno) }
         defer { close(client) }
-        guard isReady(client, for: POLLOUT, within: connectMilliseconds),
-            isReady(client, for: POLLIN, within: greetingMilliseconds)
-        else { return "\(place) does not answer" }
+        let silence = "\(place) does not answer"
+        guard isReady(client, for: POLLOUT, within: connectMilliseconds) else { return silence }
+        // A refusal by this machine's own firewall shows only here.
+        var (number, length) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+        unsafe getsockopt(client, SOL_SOCKET, SO_ERROR, &number, &length)
+        guard number == 0 else { return failure(number) }
+        guard isReady(client, for: POLLIN, within: greetingMilliseconds) else { return silence }
         var received = [UInt8](repeating: 0, count: greeting.count)
-        guard unsafe recv(client, &received, greeting.count, 0) >= 0 else { return "\(place): \(SystemError(errno))" }
+        guard unsafe recv(client, &received, greeting.count, 0) >= 0 else { return failure(errno) }
         return received == greeting ? nil : "another program answers at \(place)"
     }
 

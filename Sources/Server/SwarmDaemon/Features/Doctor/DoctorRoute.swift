@@ -33,7 +33,7 @@ enum DoctorRoute {
         var (state, findings) = (await state(of: api), [Finding]())
         for feature in api.node.features { findings += await feature.diagnose(&state, api) }
         if state.runtimeError == nil {
-            let trial = await api.node.feature(DoctorFeature.self)?.trial
+            let trial = api.node.feature(DoctorFeature.self)?.trial
             let result = await RuntimeChecks.run(trial, on: api.node.context.runtime, within: trialTimeout)
             (state.trial, findings) = (result.outcome, findings + result.findings)
         }

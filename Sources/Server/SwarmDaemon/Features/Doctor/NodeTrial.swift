@@ -70,7 +70,8 @@ final class NodeTrial {
             let failures = await updater.setTrial(network)
             let isPortTaken = failures.ports[network.portKey] != nil
             if let reason = failures.containers[TrialNetwork.id] ?? failures.ports[network.portKey] {
-                outcome = .noNetwork(reason)
+                // nftables repeats its error for each rule.
+                outcome = .noNetwork(String(reason.prefix { !$0.isNewline }))
             } else {
                 outcome = await runtime.runTrial(
                     namespace: kernel.namespacePath(of: TrialNetwork.id),
