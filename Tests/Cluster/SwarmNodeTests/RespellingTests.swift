@@ -38,7 +38,7 @@ import Testing
     }
 
     @Test mutating func `the client reads back what it wrote, and no canary starts`() throws {
-        try update { $0.labels = ["com.swarmd.canary.steps": "50%"] }
+        try update { $0.labels = ["com.swarmd.canary.steps": "50%:manual"] }
         let stored = try update(Self.respell)
         #expect(stored.taskTemplate.containerSpec?.env == ["A=1", "B=2"])
         #expect(node.tasks(id).map(\.id) == tasks && tasks.count == 2 && node.store.services[id]?.canary == nil)

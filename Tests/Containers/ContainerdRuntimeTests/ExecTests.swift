@@ -125,7 +125,7 @@ extension ContainerdRuntimeService {
 
     @Test func `a size that comes before the start is the terminal's first`() async throws {
         try await withRuntime { runtime, _ in
-            var asked = ExecRequest(command: ["stty", "size"])
+            var asked = ExecRequest(command: ["sh", "-c", "stty size"])
             asked.tty = true
             let exec = try await runtime.exec(try await runtime.sleeper(), asked)
             try await runtime.resizeExec(exec, width: 163, height: 41)

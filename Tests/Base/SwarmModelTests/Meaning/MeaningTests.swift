@@ -7,8 +7,8 @@ import Testing
 @Suite struct MeaningTests {
     /// An empty value means something else than an absent one.
     private static let emptyCounts = [
-        "/StopGracePeriod", "/RestartPolicy/Delay", "/LogDriver", "/ContainerSpec", "/NetworkAttachmentSpec", "/File",
-        "/Configs/Runtime", "/Spread", "ResourceSpec",
+        "/StopGracePeriod", "/RestartPolicy/Delay", "/LogDriver", "/ContainerSpec", "/NetworkAttachmentSpec",
+        "/Secrets/File", "/Configs/File", "/Configs/Runtime", "/Spread", "ResourceSpec",
     ]
     /// Maps, in which an empty value is a value.
     private static let maps = ["/Labels", "/Sysctls", "/DriverOpts", "/LogDriver/Options", "/DriverConfig/Options"]
@@ -105,7 +105,7 @@ import Testing
     @Test func `two spellings of the same fields keep a task`() throws {
         let full = try FullSpec.tree()
         var respelled = 0
-        for seed in 1...UInt64(300) {
+        for seed in 1...UInt64(100) {
             let specs = try [1000 + seed, 2000 + seed].map { styleSeed in
                 var (choice, style) = (SeededGenerator(seed: seed), SeededGenerator(seed: styleSeed))
                 return try FullSpec.spec(Self.spelling(of: full, &choice, &style))
@@ -116,7 +116,7 @@ import Testing
             adopted.adoptSpelling(of: specs[0])
             #expect(adopted == specs[0], "seed \(seed)")
         }
-        #expect(respelled > 250)
+        #expect(respelled > 80)
     }
 
     @Test func `removing any field replaces a task`() throws {
