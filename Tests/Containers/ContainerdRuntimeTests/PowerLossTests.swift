@@ -45,9 +45,10 @@ import Testing
 
     private static let files = "mkdir d; seq 9000 >d/big; ln d/big hard; ln -s d/big link; echo 1 >small; : >empty"
 
+    /// Leaves out the root, whose time is that of the unpacking and not the archive's.
     private static func listing(_ directory: String) throws -> String {
-        try Shell.run(
-            "cd \(directory); find . -printf '%p %y %m %U %n %T@ %l\\n' | sort; find . -type f | sort | xargs cksum")
+        let entries = "find . -mindepth 1 -printf '%p %y %m %U %n %T@ %l\\n' | sort"
+        return try Shell.run("cd \(directory); \(entries); find . -type f | sort | xargs cksum")
     }
 
     @Test(arguments: [": >d/big", "rm link", "rm -r d hard", "n=$(stat -c %s small); : >small; truncate -s $n small"])
