@@ -31,8 +31,8 @@ final class StackBudget {
                     + "extends and mounts make; move long texts to a config, or split the stack"
             case .ports: "the stack has more than \(maximum) ports; use smaller ranges, or the host network"
             case .fileVariables, .fileVariableBytes:
-                "the services together get more than \(self == .fileVariables ? "\(maximum)" : size) variables and "
-                    + "labels from files; give each service only the files that it needs"
+                "the services together get more than \(maximum) \(self == .fileVariables ? "variables" : "bytes") from "
+                    + "files; give each service only the files that it needs"
             case .content: "the secrets and configs have more than \(size) together; move large files to a volume"
             }
         }

@@ -2,6 +2,6 @@
 #define ALLOCATION_COUNT_H
 // How often this thread has called malloc. Only the tests link this module.
 long allocation_count(void);
-// How many more blocks this thread has got from malloc and calloc than it has freed.
+// How many more blocks this thread has allocated than it has freed.
 long allocation_balance(void);
 #endif
