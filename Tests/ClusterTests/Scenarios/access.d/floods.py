@@ -132,7 +132,8 @@ class Builder:
 
 
 def builds(viewer, deployer):
-    options = field(2, b"dockerfile.v0") + field(3, field(1, b"build-arg:A") + field(2, b"x" * 200_000))
+    # The bulk is bytes and no text, which a debug build takes long to decode.
+    options = field(2, b"dockerfile.v0") + field(15, bytes(200_000))
     whole = b"\0" + len(options).to_bytes(4) + options
     solve, workers = "/moby.buildkit.v1.frontend.LLBBridge/Solve", "/moby.buildkit.v1.Control/ListWorkers"
     for subject, token, method, message, most in (
