@@ -11,7 +11,7 @@ package struct TaskMachine: Sendable, Equatable {
     package private(set) var hasHealthCheck: Bool
     package private(set) var status: TaskStatus
     package private(set) var desired: TaskState
-    private var step: Step = .idle
+    private(set) var step: Step = .idle
     private var hasImage = false
     private(set) var hasNetwork = false
     private(set) var hasNamespace = false
@@ -28,18 +28,18 @@ package struct TaskMachine: Sendable, Equatable {
     private(set) var hasContainer = false
     /// The container was created, and its command has not run. It has a shim and a process that waits for the start.
     private var isUnstarted = false
-    private var isAttached = false
+    private(set) var isAttached = false
     private var removalRequested = false
     private var unhealthyOutput: String?
     /// What the task publishes on its own node; whoever opens the ports gives a number to those that have none.
     package var hostModePorts: [PortConfig]
     /// A check can end before the start's own answer is here.
-    private var isHealthyEarly = false
+    private(set) var isHealthyEarly = false
     /// The readiness probe has yet to pass for the first time.
-    private var awaitsReadiness: Bool
+    private(set) var awaitsReadiness: Bool
     private var hasReadinessProbe: Bool
-    private var isQuarantined: Bool
-    private var isStorageFree: Bool
+    private(set) var isQuarantined: Bool
+    private(set) var isStorageFree: Bool
     package private(set) var awaitsLease: Bool
     /// The task's own, or that of a sidecar's partner.
     package private(set) var fence: StorageFence?
@@ -49,7 +49,7 @@ package struct TaskMachine: Sendable, Equatable {
     /// The end that is reported once the task's sidecars have stopped.
     private var heldEnd: TaskEnd?
 
-    private enum Step: Sendable, Equatable {
+    enum Step: Sendable, Equatable {
         case idle, preparing, creating, created, starting, running, withdrawing, stopping, ended, removing, gone
         /// The waits for sidecars to stop, before the stop signal and after the exit.
         case drained, closing
@@ -78,38 +78,6 @@ package struct TaskMachine: Sendable, Equatable {
         isStorageFree = task.writableStorage.isEmpty && task.devices == nil && task.volumeClaims == nil
         hasReadinessProbe = task.options.hasReadinessProbe
         awaitsReadiness = task.status.state < .running && hasReadinessProbe
-    }
-
-    /// Whether its service's names and balancers may send traffic to the task.
-    package var isServing: Bool { step == .running && status.isServing(desired: desired, isQuarantined: isQuarantined) }
-    package var nameClaim: NameClaim? { NameClaim(status, desired: desired, isQuarantined: isQuarantined) }
-    /// Whether the task would start now, but for ``setStorageWait(_:at:)``.
-    package var awaitsStorage: Bool { !isStorageFree && step == .created && hasNetwork && desired >= .running }
-    package var mayHaveProcess: Bool { [.starting, .running, .withdrawing, .drained, .stopping].contains(step) }
-    /// Whether it runs, or is due to start and has its storage. A fenced task needs its lease then.
-    package var needsLease: Bool {
-        mayHaveProcess || step == .created && hasNetwork && isStorageFree && desired >= .running
-    }
-    /// Whether the task has a process that is to end.
-    package var isStopping: Bool {
-        [.withdrawing, .drained, .stopping].contains(step) || step == .starting && desired > .complete
-    }
-    /// Whether a readiness probe may run: the process has started, and the task is not draining.
-    package var isProbed: Bool { step == .running && desired <= .running }
-    /// Whether the task takes no new traffic and has yet to get its stop signal.
-    package var isDraining: Bool { step == .withdrawing }
-    /// Whether the task's network namespace must exist.
-    package var needsNetwork: Bool { isAttached }
-    /// Whether the container is gone and the machine can be forgotten.
-    package var isGone: Bool { step == .gone }
-    package var hasEnded: Bool { step == .ended || step == .removing || step == .gone }
-    package var failsProbe: Bool { status.isNotReady == true && status.reason != .awaitsSidecar }
-    package var isLeaving: Bool { desired > .complete || isDraining || hasDrained }
-    var hasDrained: Bool { hasEnded || [.drained, .stopping, .closing].contains(step) }
-    /// Whether only other tasks of its namespace keep it from starting, and from counting as running.
-    var isStartDue: Bool { step == .created && hasNetwork && desired >= .running && isStorageFree && !awaitsLease }
-    var hasPassedChecks: Bool {
-        step == .running && (status.state == .running || (!hasHealthCheck || isHealthyEarly) && !awaitsReadiness)
     }
 
     package mutating func setGate(_ new: SidecarGate, at time: Timestamp) -> [TaskOperation] {
