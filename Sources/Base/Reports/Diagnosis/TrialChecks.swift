@@ -89,7 +89,20 @@ struct TrialChecks {
         return .ok(.dns, "a container resolves a service's name and reaches it")
     }
 
+    /// The trial's port has a random number, which a list of admitted ports lacks.
+    private var forwardsByPort: Bool {
+        host.firewalls.flatMap { firewall in firewall.chains.keys.compactMap { BaseChain($0, of: firewall) } }
+            .filter { $0.hook == .forward }.flatMap(\.rules).contains { $0.namesPort && $0.verdict != .drop }
+    }
+
     private func ports(_ calls: TrialCalls) -> [Finding] {
+        if calls.fromNode == nil, let reason = calls.fromContainer, forwardsByPort {
+            return [
+                .note(
+                    .firewall, "a container cannot call the trial's own published port: \(reason)",
+                    remedy: "nothing, if the forward rules are meant to admit only some ports")
+            ]
+        }
         let links = NetworkChecks.linkPrefix + "+"
         let failures = [
             ("this node", calls.fromNode, "OUTPUT -m conntrack --ctstate DNAT"),

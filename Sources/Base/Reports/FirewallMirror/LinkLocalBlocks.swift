@@ -3,7 +3,7 @@ import SwarmCore
 /// Finds the rules that block all link-local addresses. They guard a cloud's metadata, and hit swarmd's links too.
 struct LinkLocalBlocks {
     private(set) var aliases: [LinkAlias] = []
-    /// The blocks that get no alias, because that would switch off a rule that was written for swarmd.
+    /// The blocks that get no alias, because it would not help, or switch off a rule that was written for swarmd.
     private(set) var findings: [Finding] = []
 
     init(_ firewalls: [Firewall]) {
@@ -20,7 +20,7 @@ struct LinkLocalBlocks {
         }
         for place in places {
             guard let all = walks[place], let walk = all.first(where: \.isBlocked) else { continue }
-            if place.isPossible, !all.contains(where: \.knowsLinks) {
+            if place.isPossible, !all.contains(where: { $0.knowsLinks || $0.isAliasBlocked }) {
                 aliases.append(place)
             } else if !findings.contains(walk.finding) {
                 findings.append(walk.finding)
@@ -49,6 +49,7 @@ struct LinkLocalBlocks {
         private(set) var isBlocked = false
         /// A rule treats link-local addresses as those of containers.
         private(set) var knowsLinks = false
+        private(set) var isAliasBlocked = false
 
         init(from base: String, of firewall: Firewall, at place: LinkAlias) {
             (self.firewall, self.base, self.place) = (firewall, base, place)
@@ -70,6 +71,7 @@ struct LinkLocalBlocks {
             guard seen.insert(path).inserted else { return }
             for rule in firewall.chains[path.chain]?.rules ?? [] {
                 let results = rule.matches.map(result)
+                if dropsAlias(rule) { isAliasBlocked = true }
                 guard !results.contains(false) else { continue }
                 var next = path
                 for case .numbers(field, let set) in rule.matches where set.isDisjoint(Self.neighbours) {
@@ -82,19 +84,29 @@ struct LinkLocalBlocks {
                 case .jump(let target), .goto(let target):
                     next.chain = target
                     visit(next)
-                case .accept where isForLinks(rule), .return where isForLinks(rule): knowsLinks = true
+                case .accept where isForLinks(rule, next), .return where isForLinks(rule, next): knowsLinks = true
                 case .accept, .return, .drop: if !results.contains(nil) { return }
                 }
             }
         }
 
-        /// Only containers send link-local packets that a host should forward.
-        private func isForLinks(_ rule: Firewall.Rule) -> Bool {
-            place.hook == .forward
+        /// Only containers send link-local packets that a host should admit or forward.
+        private func isForLinks(_ rule: Firewall.Rule, _ path: Path) -> Bool {
+            if field == .source { return path.isLinkLocal }
+            return place.hook == .forward
                 && rule.matches.contains {
                     guard case .numbers(.source, let set) = $0 else { return false }
                     return set.isSuperset(of: Self.own) && set.isDisjoint(Self.neighbours)
                 }
+        }
+
+        /// A list of all reserved ranges has that of the alias too.
+        private func dropsAlias(_ rule: Firewall.Rule) -> Bool {
+            let others = rule.matches.filter {
+                guard case .numbers(field, let set) = $0 else { return true }
+                return set.isDisjoint(NumberSet(.v4(LinkAlias.subnet)))
+            }
+            return rule.verdict == .drop && others.count < rule.matches.count && !others.map(result).contains(false)
         }
 
         /// Nil if only some of the packets match.

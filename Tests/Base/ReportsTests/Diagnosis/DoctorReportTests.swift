@@ -1,6 +1,7 @@
-import Reports
 import SwarmCore
 import Testing
+
+@testable import Reports
 
 func subnet(_ text: String) -> IPv4Subnet { IPv4Subnet(text) ?? IPv4Subnet(IPv4Address(0), prefixLength: 32) }
 
@@ -90,6 +91,15 @@ struct SampleNode {
         #expect(summary { $0.daemon.trial = .noWritableLayer("cannot rename") } == ["problem disk"])
         #expect(failing(\.name) == ["problem dns"] && failing(\.service) == ["problem balancers"])
         #expect(failing(\.fromNode) == ["problem firewall"] && failing(\.fromContainer) == ["problem firewall"])
+    }
+
+    @Test func `a list of forwarded ports that lacks the trial's is no problem`() throws {
+        let rules = ":FORWARD ACCEPT [0:0]\n-A FORWARD -p tcp --dport 80 -j ACCEPT\n-A FORWARD -p tcp -o swm-+ -j DROP"
+        var (host, daemon, calls) = (HostFacts(), DaemonState(), TrialCalls())
+        host.firewalls = [try #require(IPTablesListing.parse(rules, command: "iptables"))]
+        calls.fromContainer = "no answer"
+        daemon.trial = .ran(calls)
+        #expect(TrialChecks(host: host, daemon: daemon).findings.last?.remedy?.hasPrefix("nothing") == true)
     }
 
     @Test(arguments: [TrialOutcome.noNetwork("refused"), .noContainer("refused"), .runtimeFault("refused")])

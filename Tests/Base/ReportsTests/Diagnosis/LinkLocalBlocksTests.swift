@@ -61,9 +61,14 @@ struct LinkLocalBlocksTests {
         #expect(blocks.findings.map { $0.message.contains("blocks all of 169.254.0.0/16") } == [true])
     }
 
-    @Test func `a firewall that takes link-local senders for containers gets no alias`() throws {
-        let rules = ["DOCKER-USER -s 169.254.0.0/16 -j RETURN", "DOCKER-USER -d 169.254.0.0/16 -j DROP"]
-        #expect(LinkLocalBlocks([try firewall(rules)]).aliases.isEmpty)
+    @Test(arguments: [
+        ["DOCKER-USER -s 169.254.0.0/16 -j RETURN", "DOCKER-USER -d 169.254.0.0/16 -j DROP"],
+        ["INPUT -s 169.254.0.0/16 -p tcp --dport 8001 -j ACCEPT", "INPUT -s 169.254.0.0/16 -j DROP"],
+        ["DOCKER-USER -d 169.254.0.0/16 -j DROP", "DOCKER-USER -d 198.18.0.0/15 -j DROP"],
+    ])
+    func `a firewall that admits link-local senders, or blocks the alias too, gets a note`(rules: [String]) throws {
+        let blocks = LinkLocalBlocks([try firewall(rules)])
+        #expect(blocks.aliases.isEmpty && blocks.findings.count == 1)
     }
 
     @Test func `an nftables chain gets its alias at its own priority, also for a set`() throws {
