@@ -28,7 +28,7 @@ struct ContainerCreation {
             throw SwarmError(.invalidArgument, "Invalid signal: \(signal)")
         }
         var spec = ContainerSpec(image: body.Image)
-        spec.command = body.Entrypoint.flatMap { $0 == [""] || $0.isEmpty ? nil : $0 }
+        spec.command = body.Entrypoint.flatMap { $0 == [""] ? [] : $0.isEmpty ? nil : $0 }
         spec.args = body.Cmd.flatMap { $0.isEmpty ? nil : $0 }
         spec.env = body.Env
         // Empty is what clients send for what the image is to say.

@@ -43,3 +43,7 @@ ctl service rm form >/dev/null
 eventually 30 "the overlay's removal" ctl network rm wide
 eventually 30 "the bridge's removal" ctl network rm near
 eventually 30 "the configuration's removal" worker network rm plain
+
+ctl image import -c 'ENTRYPOINT ["/bin/false"]' - with-entrypoint <"$CLUSTER_DIR/busybox.tar" >/dev/null
+is "a container without the image's entry point" ran "$(docker run --rm --entrypoint '' with-entrypoint /bin/echo ran)"
+ctl image rm with-entrypoint >/dev/null
