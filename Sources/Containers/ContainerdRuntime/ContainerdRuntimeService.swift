@@ -8,7 +8,7 @@ package import Logging
 package import Ports
 import RegistryClient
 package import SwarmCore
-package import SwarmModel
+import SwarmModel
 import SwiftProtobuf
 
 /// Containers on containerd and runc.
