@@ -4,8 +4,7 @@ import SwarmCore
 
 extension LinkAlias {
     /// One chain swaps the address just before the firewall's chains, and one swaps it back right after them.
-    ///
-    /// - Parameter prefix: the name prefix of every uplink.
+    /// `prefix` starts the name of every uplink.
     func chains(prefix: String) -> [RuleChain] {
         let field = address == .source ? "saddr" : "daddr"
         var links = ["\(isArriving ? "iifname" : "oifname") \"\(prefix)*\""]

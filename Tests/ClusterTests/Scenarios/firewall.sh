@@ -221,7 +221,7 @@ wait $caller
 finds hello <"$work/response" || fail "a connection from before the rules has ended"
 closed $office 8080
 called=169.254.7.7:8000
-! calls on1 && ! calls cluster enter 1 shop_local.1 || fail "the rules no longer guard the link-local server"
+if calls on1 || calls cluster enter 1 shop_local.1; then fail "the rules no longer guard the link-local server"; fi
 on1 sh -c "iptables -F OUTPUT && iptables -F DOCKER-USER"
 for hook in prerouting:raw input:filter forward:10 output:mangle postrouting:filter; do
   on1 nft "add table inet hard; add chain inet hard ${hook%:*} { type filter hook ${hook%:*} priority ${hook#*:}; }
