@@ -15,7 +15,9 @@ struct SuspectUpdateTests {
             if words.contains("restart") { spec.taskTemplate.forceUpdate = 1 }
             if words.contains("policy") { spec.labels = [EgressRule.label: "none"] }
             if words.contains("label") { spec.labels = ["route": "fixed"] }
-            if words.contains("secret") { spec.taskTemplate.containerSpec?.secrets = [] }
+            if words.contains("secret") {
+                spec.taskTemplate.containerSpec?.secrets = [SecretReference(secretID: "id", secretName: "key")]
+            }
             if words.contains("job") { spec.mode = ServiceMode(replicatedJob: ReplicatedJobMode()) }
             var revision: ServiceRevision = ServiceRevision(number: index + 1, spec: spec)
             revision.createdAt = words.contains("undated") ? nil : time(Int64(index + 1))
