@@ -63,7 +63,7 @@ final class StackBudget {
         spend(extent.values, on: .values, at: position) && spend(extent.bytes, on: .text, at: position)
     }
 
-    /// Gives the refusal a place, if whoever caused it knew none.
+    /// Gives the refusal a place, if its source knew none.
     func locate(at position: Position) {
         if refusal?.position == nil { refusal?.position = position }
     }
