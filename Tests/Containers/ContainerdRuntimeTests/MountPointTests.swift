@@ -74,6 +74,8 @@ import Testing
         try await withRuntime { runtime, _ in
             let inVolume = try await runtime.run(container(Mount(source: "conf", target: "/conf")))
             #expect(inVolume.output == ["original", "mounted"])
+            let later = request(["ls", "/etc/passwd"]) { $0.mounts = [Mount(source: "conf", target: "/etc")] }
+            #expect(try await runtime.run(later).output == ["/etc/passwd"])
             let folder = Mount(type: "bind", source: scratch.path + "/folder", target: "/conf")
             let error = await #expect(throws: SwarmError.self) { _ = try await runtime.run(container(folder)) }
             #expect(error?.message.contains("inside the read-only host folder") == true)

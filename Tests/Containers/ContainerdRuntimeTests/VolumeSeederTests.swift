@@ -44,6 +44,31 @@ import Testing
         #expect(contents == "./.mine 0:0")
     }
 
+    private func markMountPoints() throws {
+        scratch.shell("chown 5:6 image/sub; mkdir volume/sub volume/cache; touch volume/a volume/sub/own")
+        let volume = try OpenDirectory(path: scratch.path + "/volume")
+        for name in ["a", "cache", "sub/own"] { MountPlaceholder.mark(FileName(name), in: volume) }
+    }
+
+    @Test func `a volume with only mount points is filled around them, and they keep their inodes`() throws {
+        try markMountPoints()
+        let inodes = "stat -c %i volume/a volume/cache volume/sub/own"
+        let before = scratch.shell(inodes)
+        try seed()
+        #expect(contents == "./a ./cache ./sub ./sub/b ./sub/own 7:8")
+        #expect(scratch.shell("cat volume/a; stat -c %u:%g volume/sub") == "one 5:6")
+        #expect(scratch.shell(inodes) == before)
+    }
+
+    @Test(arguments: ["echo mine >volume/a", "touch volume/cache/x", "mkdir volume/sub/x"])
+    func `a mount point that a task has written to is data`(write: String) throws {
+        try markMountPoints()
+        scratch.shell(write)
+        let before = contents
+        try seed()
+        #expect(contents == before)
+    }
+
     @Test func `an empty image directory still gives the volume its owner`() throws {
         scratch.shell("rm -r image/*")
         try seed()

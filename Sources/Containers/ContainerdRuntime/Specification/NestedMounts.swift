@@ -58,11 +58,13 @@ struct NestedMounts: Sendable {
                 throw FileError(number: ENOENT, name: FileName(path))
             } else if isLast, isFile {
                 close(try folder.openFile(name, O_RDONLY | O_CREAT | O_NONBLOCK, mode: 0o644))
+                MountPlaceholder.mark(name, in: folder)
                 return
             } else if unsafe mkdirat(folder.descriptor, name.cString, 0o755) == 0 {
                 // The daemon's umask is not the container's.
                 let made = try folder.directory(name)
                 try FileError.check(fchmod(made.descriptor, 0o755), made.name)
+                MountPlaceholder.mark(name, in: folder)
             } else if errno != EEXIST {
                 throw FileError(number: errno, name: name)
             }

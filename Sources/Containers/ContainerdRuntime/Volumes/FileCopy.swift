@@ -48,12 +48,15 @@ package struct FileCopy {
         }
     }
 
+    static func copyContent(_ input: Int32, to output: Int32, name: FileName, metadata: MetadataCopy) throws(FileError)
+    {
+        while try FileError.check(sendfile(output, input, nil, chunkBytes), name) > 0 {}
+        try metadata.copy(from: input, to: output, name: name)
+    }
+
     private func copyContent(_ input: Int32, as name: FileName, in target: OpenDirectory) throws(FileError) {
         let output = try target.openFile(name, O_WRONLY | O_CREAT | O_EXCL)
-        do throws(FileError) {
-            while try FileError.check(sendfile(output, input, nil, Self.chunkBytes), name) > 0 {}
-            try metadata.copy(from: input, to: output, name: name)
-        } catch {
+        do throws(FileError) { try Self.copyContent(input, to: output, name: name, metadata: metadata) } catch {
             close(output)
             throw error
         }

@@ -37,10 +37,11 @@ struct VolumeSeeder {
     private static func isStaging(_ name: FileName) -> Bool { name.bytes.starts(with: stagingPrefix.utf8) }
 
     private func isEmpty() throws(FileError) -> Bool {
+        func isOwn(_ name: FileName) -> Bool { Self.isStaging(name) || MountPlaceholder.isEntry(name, of: volume) }
         // Most volumes are decided by their first entry.
-        guard try volume.names(limit: 1).allSatisfy(Self.isStaging) else { return false }
+        guard try volume.names(limit: 1).allSatisfy(isOwn) else { return false }
         let names = try volume.names(limit: Self.stagingCountMax + 1)
-        return names.count <= Self.stagingCountMax && names.allSatisfy(Self.isStaging)
+        return names.count <= Self.stagingCountMax && names.allSatisfy(isOwn)
     }
 
     private func stageAndCommit(_ source: OpenDirectory) throws(FileError) {
@@ -62,20 +63,33 @@ struct VolumeSeeder {
         do throws(FileError) {
             let copy = try volume.directory(Self.committed)
             try metadata.copy(from: copy.descriptor, to: volume.descriptor, name: volume.name)
-            for name in try copy.names() {
-                guard try volume.status(of: name) == nil else { continue }
-                do throws(FileError) {
-                    try copy.move(name, to: volume, as: name)
-                } catch {
-                    // Another node may be moving the same entries.
-                    if try volume.status(of: name) == nil { throw error }
-                }
-            }
+            try moveEntries(of: copy, into: volume)
             try volume.remove(Self.committed)
         } catch {
             if try volume.status(of: Self.committed) != nil, error.number != ENOENT { throw error }
         }
         // These belong to nodes that crashed or lost the race.
         for name in try volume.names().filter(Self.isStaging) { try? volume.remove(name) }
+    }
+
+    private func moveEntries(of copy: OpenDirectory, into target: OpenDirectory, depth: Int = 0) throws(FileError) {
+        for name in try copy.names() {
+            guard let present = try target.status(of: name) else {
+                do throws(FileError) { try copy.move(name, to: target, as: name) } catch {
+                    // Another node may be moving the same entries.
+                    if try target.status(of: name) == nil { throw error }
+                }
+                continue
+            }
+            guard let wanted = try copy.status(of: name) else { continue }
+            let isPlaceholder = MountPlaceholder.isEntry(name, of: target)
+            if present.isDirectory, wanted.isDirectory, depth < OpenDirectory.depthMax {
+                let (from, to) = (try copy.directory(name), try target.directory(name))
+                if isPlaceholder { try metadata.copy(from: from.descriptor, to: to.descriptor, name: name) }
+                try moveEntries(of: from, into: to, depth: depth + 1)
+            } else if isPlaceholder, present.isRegular, wanted.isRegular {
+                try MountPlaceholder.fill(name, in: target, from: copy, metadata: metadata)
+            }
+        }
     }
 }
