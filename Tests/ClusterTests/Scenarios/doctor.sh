@@ -20,7 +20,9 @@ ctl service create -d --name web --stop-signal KILL -p 8080:80 -p 5300:53/udp bu
 eventually 20 "the task" runs web 1
 # Whatever a trial container could leave on the node.
 traces() {
-  on_host 1 sh -c 'nft --stateless list ruleset; ip -o link | cut -d: -f2; ss -Htuna state listening state closed; cut -d" " -f2 /proc/mounts'
+  on_host 1 sh -c 'nft --stateless list ruleset; ip -o link | cut -d: -f2; ss -Htuna state listening state closed'
+  # The node also has copies of other clusters' mounts, which go when those end.
+  on_host 1 cut -d' ' -f2 /proc/mounts | grep -e ^/run/swarmd -e "^$CLUSTER_DIR/"
   find "$CLUSTER_DIR/n1" "/proc/$(cat "$CLUSTER_DIR/n1/holder.pid")/root/run/" /sys/fs/cgroup/{,*/}"$CLUSTER_NAME-1" \
     -name 'doctor*' 2>/dev/null || true
   ls "$CLUSTER_DIR"/n1/data/containerd/*.overlayfs/snapshots

@@ -11,7 +11,7 @@ import Testing
 
 @testable import ContainerdRuntime
 
-/// The states that a power loss leaves, made by hand. The scenario `small.d/40-power.sh` cuts real power.
+/// The states that a power loss leaves, made by hand. The scenario `small.d/25-power.sh` cuts real power.
 @Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(3))) struct PowerLossTests {
     private static func archive(_ script: String) throws -> [UInt8] {
         let scratch = try ScratchDirectory()
