@@ -57,12 +57,18 @@ package struct TrustBundle: Sendable, Hashable {
         }
         var principal = try NodePrincipal(of: leaf)
         guard principal.clusterID == clusterID else { throw foreign(leaf) }
-        if let awaited, !leaf.isSigned(by: roots[0]) {
+        if let awaited, !leadsToFirstRoot(chain, at: now) {
             guard let isManager = awaited.nodes[principal.nodeID] else { throw foreign(leaf) }
             // A node that was demoted while it was away still has a manager's certificate.
             if !isManager { principal.role = .worker }
         }
         return principal
+    }
+
+    /// The first root's cross-signed successor counts too, because a node may miss the end of one rotation and first
+    /// hear from the swarm during the next.
+    private func leadsToFirstRoot(_ chain: [X509Certificate], at now: Timestamp) -> Bool {
+        (try? X509Verification.verify(chain, roots: [roots[0]], at: now.seconds, checksRootDates: false)) != nil
     }
 
     /// The believed certificate that signed `leaf`, whose name and key `TLSInfo` shows.

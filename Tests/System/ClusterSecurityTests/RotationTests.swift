@@ -46,6 +46,21 @@ import Testing
         #expect(try trust(first).principal(of: chain, at: start) == worker())
     }
 
+    @Test func `a node that still awaits others believes the next rotation, but no successor of the old root`() throws {
+        let first = try CertificateAuthority.create(at: start)
+        let second = try CertificateAuthority.create(at: start)
+        let pem = Array(AwaitedNodes(["absent": false]).line.utf8) + second.root.pem + first.root.pem
+        let bundle = try TrustBundle(pem: pem, clusterID: clusterID)
+        func chain(bySuccessorOf root: CertificateAuthority) throws -> [X509Certificate] {
+            try root.crossSigning(.create(at: start), at: start)
+                .issue(X509Request.forNode(key: .generate()), to: manager(), at: start)
+        }
+        #expect(try bundle.principal(of: chain(bySuccessorOf: second), at: start) == manager())
+        let forged = try chain(bySuccessorOf: first)
+        #expect(throws: SwarmError.self) { try bundle.principal(of: forged, at: start) }
+        #expect(throws: SwarmError.self) { try bundle.principal(of: forged + [second.root], at: start) }
+    }
+
     @Test func `a rotation needs a new key, and the cross-signed root lasts as long as the new root`()
         throws
     {
