@@ -90,6 +90,22 @@ import Transport
         }
     }
 
+    @Test(arguments: [false, true])
+    func `a worker that was down during the backup reattaches as the only survivor`(isForced: Bool) async throws {
+        try await MemoryCluster.with(managers: 1, workers: 2, spare: 1) { cluster in
+            let (old, lost, worker, new) = (cluster.hosts[0], cluster.hosts[1], cluster.hosts[2], cluster.hosts[3])
+            await worker.stop()
+            try await cluster.eventually("gossip has lost it") { old.node.driver.session?.record.peers.count == 1 }
+            let file = try await backup(of: old)
+            await old.stop()
+            await lost.stop()
+            try await worker.start()
+
+            try await restore(file, on: new, isForced: isForced)
+            try await cluster.eventually("the worker is back") { isReady(worker, at: new) }
+        }
+    }
+
     @Test func `a backup taken during a root rotation finishes it after the restore`() async throws {
         try await MemoryCluster.with(managers: 1, workers: 1, spare: 1) { cluster in
             let (old, worker, new) = (cluster.hosts[0], cluster.hosts[1], cluster.hosts[2])
