@@ -46,7 +46,7 @@ import Testing
         #expect(try trust(first).principal(of: chain, at: start) == worker())
     }
 
-    @Test func `a node that still awaits others believes the next rotation, but no successor of the old root`() throws {
+    @Test func `a node with awaited nodes trusts a successor of the new root, but not of the old root`() throws {
         let first = try CertificateAuthority.create(at: start)
         let second = try CertificateAuthority.create(at: start)
         let pem = Array(AwaitedNodes(["absent": false]).line.utf8) + second.root.pem + first.root.pem
