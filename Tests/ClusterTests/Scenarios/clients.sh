@@ -77,13 +77,13 @@ service = client.services.create(
     resources=Resources(mem_limit=64 << 20), update_config=UpdateConfig(parallelism=0, monitor=100_000_000),
     endpoint_spec=EndpointSpec(ports={9010: 80}))
 
-def running(count):
+def running(count, update=None):
     deadline = time.monotonic() + 30
     while time.monotonic() < deadline:
         tasks = client.services.get(service.id).tasks(filters={"desired-state": "running"})
-        # An update under way writes the service's state, and with it a new version.
+        # An update writes the service's state, and with it a new version, as it starts and as it ends.
         state = client.services.get(service.id).attrs.get("UpdateStatus", {}).get("State")
-        if sum(task["Status"]["State"] == "running" for task in tasks) == count == len(tasks) and state != "updating":
+        if sum(task["Status"]["State"] == "running" for task in tasks) == count == len(tasks) and state == update:
             return tasks
         time.sleep(0.05)
     raise AssertionError(f"not {count} running: {tasks}")
@@ -102,7 +102,7 @@ assert service.update(env=["A=2"]) is not None
 service.reload()
 after = service.attrs["Spec"]["TaskTemplate"]["ContainerSpec"]
 assert (before, after["Env"], after["Labels"]) == (["A=1"], ["A=2"], {"c": "2"}), after
-running(1)
+running(1, "completed")
 service.reload()
 assert service.force_update()
 try:
