@@ -25,7 +25,8 @@ enum Area: String {
 /// `SWARM_UNOPTIMIZED=1` optimizes nothing in a debug build. The tests read the rows from this file.
 struct Module {
     /// A tool is an executable of pure modules alone. `c` is our own C code, and `library` a library of the system.
-    enum Tier { case pure, adapter, executable, tool, c, library }
+    /// A `stateless` library of the system only turns bytes into other bytes, so pure modules may import it.
+    enum Tier { case pure, adapter, executable, tool, c, library, stateless }
     var name: String
     var tier: Tier
     var targets: [String]
@@ -42,7 +43,7 @@ struct Module {
     }
 
     var path: String { [area.rawValue, group, name].compactMap { $0 }.joined(separator: "/") }
-    var isPure: Bool { tier == .pure || tier == .tool }
+    var isPure: Bool { tier == .pure || tier == .tool || tier == .stateless }
 }
 
 func product(_ name: String, _ package: String) -> Target.Dependency { .product(name: name, package: package) }
@@ -81,10 +82,12 @@ let areas: KeyValuePairs<Area, [Module]> = [
         // What the node asks of the world; its own module, so that a change in the planner rebuilds no adapter
         Module("Ports", .pure, ["SwarmModel"]),
         Module("GoTemplate", .pure, ["SwarmCore"]),
-        Module("YAML", .pure, ["SwarmCore"]),
+        Module("YAML", .pure, ["SwarmCore", "CYAML"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
         Module("Compose", .pure, ["BuildPlanning", "YAML", "APITypes"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
+        Module("CYAML", .stateless),
+        Module("CArchive", .stateless),
     ],
     .system: [
         Module("LibCrypto", .adapter, ["SwarmCore", "COpenSSL"]),
@@ -248,6 +251,11 @@ let systemLibraries: [String: (pkgConfig: String, packages: [String])] = [
     "CSQLite": ("sqlite3", ["libsqlite3-dev"]),
     "CZlib": ("zlib", ["zlib1g-dev"]),
 ]
+/// Debian's package of each stateless library, its name for the linker, and what its static archive needs.
+let statelessLibraries: [String: (package: String, name: String, staticNeeds: [String])] = [
+    "CYAML": ("libyaml-dev", "yaml", []),
+    "CArchive": ("libarchive-dev", "archive", []),
+]
 /// Folders of targets that hold no sources.
 let excluded: [String: [String]] = [
     "CDashboard": ["Page"], "ClusterTests": ["Corpus", "Dockerfiles", "Scenarios"],
@@ -282,6 +290,13 @@ func allDependencies(_ names: [String]) -> [Target.Dependency] {
     withImports(Set(names)).sorted().map { Target.Dependency(stringLiteral: $0) }
 }
 
+/// The stateless libraries under these modules. Jobs mount `swarmctl` into images that lack them, so it carries them.
+func linkedLibraries(_ names: [String], isStatic: Bool = false) -> [LinkerSetting] {
+    withImports(Set(names)).sorted().compactMap { statelessLibraries[$0] }
+        .flatMap { isStatic ? ([$0.name] + $0.staticNeeds).map { ":lib\($0).a" } : [$0.name] }
+        .map { .linkedLibrary($0) }
+}
+
 /// What the packages at the end of this file depend on, each with one of its products.
 let indirect: [(name: String, version: Version, product: String)] = [
     ("swift-algorithms", "1.2.1", "Algorithms"), ("swift-asn1", "1.7.4", "SwiftASN1"),
@@ -314,10 +329,14 @@ let sourceTargets: [Target] = selected.map { module in
     case .library:
         .systemLibrary(
             name: module.name, path: path, pkgConfig: library?.pkgConfig, providers: [.apt(library?.packages ?? [])])
+    case .stateless:
+        .systemLibrary(
+            name: module.name, path: path, providers: statelessLibraries[module.name].map { [.apt([$0.package])] })
     case .executable, .tool:
         .executableTarget(
             name: module.name, dependencies: dependencies, path: path, swiftSettings: settings + [selfContained],
-            linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))])
+            linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
+                + linkedLibraries(module.targets, isStatic: module.name == "swarmctl"))
     case .pure, .adapter:
         .target(
             name: module.name, dependencies: dependencies, path: path,
@@ -336,7 +355,8 @@ let testTargets: [Target] = tests.filter { test in
 }.map { test in
     .testTarget(
         name: test.name, dependencies: allDependencies(test.targets) + test.products, path: "Tests/" + test.path,
-        exclude: excluded[test.name] ?? [], swiftSettings: checked + testIndex)
+        exclude: excluded[test.name] ?? [], swiftSettings: checked + testIndex,
+        linkerSettings: linkedLibraries(test.targets))
 }
 
 // Every version is exact, so that a user builds what was tested.
