@@ -86,8 +86,7 @@ enum Tag {
                 position: value.position,
                 message: "cannot decode \(value.kindName) `\(value.text ?? "")` as a \(kind)")
         }
-        let long = "!<tag:yaml.org,2002:"
-        let name = tag.hasPrefix(long) ? "!!" + tag.dropFirst(long.count).dropLast() : tag
+        let name = tag.replacing("tag:yaml.org,2002:", with: "!!")
         switch name {
         case "!reset": value.directive = .reset
         case "!override": value.directive = .override
@@ -96,9 +95,8 @@ enum Tag {
             guard let text = plain ?? value.string else { throw refuse(name) }
             value.content = .string(text)
         case "!!binary":
-            guard let text = plain ?? value.string, let data = Base64.decode(text, allowing: .whitespace) else {
-                throw refuse(name)
-            }
+            guard let text = plain ?? value.string, let data = Base64.decode(lenient: text.filter { !$0.isWhitespace })
+            else { throw refuse(name) }
             value.content = .string(String(decoding: data, as: UTF8.self))
         case "!!null":
             guard value.isNull || value.string == "" else { throw refuse(name) }

@@ -8,35 +8,26 @@ package struct YAMLProblem: Error {
     package var valueCount = 0
 }
 
-/// Reads the first document of a YAML 1.2 text into a tree of values with their places.
+/// Builds the first document of a YAML text from libyaml's events, as a tree of values with their places.
 ///
-/// Written for this module rather than taken from a library: it bounds depth and alias expansion while it reads,
-/// keeps the place of keys, needs neither Foundation nor C, and follows the go-yaml library where YAML leaves a
-/// choice, because that is what Docker reads with. Keys are strings.
+/// It bounds depth and alias expansion while it reads, and follows the go-yaml library where YAML leaves a choice,
+/// because that is what Docker reads with. Keys are strings.
 package struct YAMLReader {
-    let file: String
-    let bytes: [UInt8]
-    var index = 0
-    var line = 1
-    /// In scalars, from 0.
-    var column = 0
-    var depth = 0
+    private let parser: YAMLParser
+    private var depth = 0
     package var valueCount = 0
-    var aliasedBytes = 0
-    /// How many flow collections are open.
-    var flowDepth = 0
-    /// Whether the innermost flow collection is a sequence.
-    var isInFlowSequence = false
-    var anchors: [String: (value: Value, size: Int)] = [:]
+    private var aliasedBytes = 0
+    private var anchors: [String: (value: Value, size: Int)] = [:]
     package var duplicates: [YAMLProblem] = []
     /// Whether a mapping may have several `<<` keys, as docker-compose 1 allows.
-    let allowsRepeatedMerges: Bool
+    private let allowsRepeatedMerges: Bool
     package var warnings: [YAMLProblem] = []
     /// Where a document begins that is not read.
     package var extraDocument: YAMLProblem?
 
-    private init(file: String, bytes: [UInt8], allowsRepeatedMerges: Bool) {
-        (self.file, self.bytes, self.allowsRepeatedMerges) = (file, bytes, allowsRepeatedMerges)
+    private init(_ source: YAMLSource, allowsRepeatedMerges: Bool) {
+        parser = YAMLParser(source)
+        self.allowsRepeatedMerges = allowsRepeatedMerges
     }
 
     /// The first document, nil when there is none but comments; and keys that stand twice in one mapping.
@@ -56,270 +47,170 @@ package struct YAMLReader {
                 position: Position(file: file),
                 message: "the file has \(bytes.count) bytes; at most \(YAMLLimits.fileBytesMax) are read")
         }
-        let source = UserText(bytes, name: file)
-        let text: [UInt8] = Array(source.text.utf8)
-        func attempt(_ bytes: [UInt8]) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
-            var reader = YAMLReader(file: file, bytes: bytes, allowsRepeatedMerges: allowsRepeatedMerges)
-            try reader.checkText()
-            let document: Value?
-            do throws(YAMLProblem) { document = try reader.document() } catch {
-                let isDamaged: Bool = source.isDamaged(source.lines.dropFirst(error.position.line - 1).first ?? "")
-                let hint: String = isDamaged ? "; " + UserText.damage : reader.noBreakSpaceHint
-                throw YAMLProblem(
-                    position: error.position, message: error.message + hint,
-                    valueCount: min(reader.valueCount, YAMLLimits.valuesMax))
-            }
-            if let document, !source.isIntact { try checkValues(of: document, in: source) }
-            return (document, reader)
-        }
-        let usual = withLineFeeds(text, includingSeparators: false)
-        let separated = withLineFeeds(text, includingSeparators: true)
-        if usual != separated, let result = try? attempt(usual), result.document?.entries != nil { return result }
-        return try attempt(separated)
-    }
-
-    /// Text from web pages has no-break spaces, which look like spaces. YAML fails on their line or on the next.
-    private var noBreakSpaceHint: String {
-        let lines = bytes.split(separator: 0x0a, maxSplits: line, omittingEmptySubsequences: false).prefix(line)
-        guard let found = lines.suffix(2).firstIndex(where: { $0.contains([0xc2, 0xa0]) }) else { return "" }
-        return "; line \(found + 1) has a no-break space (U+00A0): replace it with a space"
-    }
-
-    // MARK: Characters
-
-    /// The byte at an offset from here, 0 past the end.
-    func peek(_ offset: Int = 0) -> UInt8 { index + offset < bytes.count ? bytes[index + offset] : 0 }
-    var isAtEnd: Bool { index >= bytes.count }
-
-    mutating func advance(_ count: Int = 1) {
-        for _ in 0..<count where index < bytes.count {
-            let byte = bytes[index]
-            index += 1
-            if byte == 0x0a || (byte == 0x0d && peek() != 0x0a) {
-                (line, column) = (line + 1, 0)
-            } else if byte & 0xc0 != 0x80 {
-                column += 1
+        let text = UserText(bytes, name: file)
+        func attempt(breaksAtSeparators: Bool) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
+            let source = try YAMLSource(text, breaksAtSeparators: breaksAtSeparators)
+            var reader = YAMLReader(source, allowsRepeatedMerges: allowsRepeatedMerges)
+            do throws(YAMLProblem) { return (try reader.document(), reader) } catch {
+                let count = min(reader.valueCount, YAMLLimits.valuesMax)
+                throw YAMLProblem(position: error.position, message: error.message, valueCount: count)
             }
         }
-    }
-
-    static func isBreak(_ byte: UInt8) -> Bool { byte == 0x0a || byte == 0x0d }
-    static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 }
-
-    /// White space, a line break or the end.
-    func isSpace(_ offset: Int = 0) -> Bool {
-        index + offset >= bytes.count || Self.isBlank(peek(offset)) || Self.isBreak(peek(offset))
-    }
-
-    var isAtLineEnd: Bool { isAtEnd || Self.isBreak(peek()) }
-
-    var position: Position { Position(file: file, line: line, column: column + 1) }
-
-    func problem(_ message: String, at position: Position? = nil) -> YAMLProblem {
-        YAMLProblem(position: position ?? self.position, message: message)
-    }
-
-    mutating func skipBlanks() { while Self.isBlank(peek()) { advance() } }
-
-    /// Skips one line break of any kind.
-    mutating func skipBreak() {
-        if peek() == 0x0d && peek(1) == 0x0a { advance() }
-        advance()
-    }
-
-    /// Goes to the next character that is neither white space, comment nor line break.
-    /// - Parameter isFlow: whether tabs may stand before it on its line.
-    mutating func skipToContent(isFlow: Bool = false) throws(YAMLProblem) {
-        while !isAtEnd {
-            let byte = peek()
-            if byte == 0x20 {
-                advance()
-            } else if byte == 0x09 && (isFlow || !isInIndentation) {
-                skipBlanks()
-            } else if byte == 0x09 {
-                // A tab before nothing is harmless; before content it would be taken for indentation.
-                let start = position
-                skipBlanks()
-                guard isAtLineEnd || peek() == UInt8(ascii: "#") else {
-                    throw problem("found character that cannot start any token: a tab cannot indent", at: start)
-                }
-            } else if Self.isBreak(byte) {
-                skipBreak()
-            } else if byte == UInt8(ascii: "#") {
-                while !isAtLineEnd { advance() }
-            } else {
-                return
-            }
+        let hasSeparators = text.text.unicodeScalars.contains { $0 == "\u{2028}" || $0 == "\u{2029}" }
+        if hasSeparators, let result = try? attempt(breaksAtSeparators: false), result.document?.entries != nil {
+            return result
         }
-    }
-
-    /// Whether only white space is before this place on its line.
-    private var isInIndentation: Bool {
-        var start = index
-        while start > 0 && !Self.isBreak(bytes[start - 1]) {
-            start -= 1
-            if !Self.isBlank(bytes[start]) { return false }
-        }
-        return true
-    }
-
-    /// Whether `---` or `...` begins here at the first column.
-    var isAtDocumentMark: Bool {
-        guard column == 0, peek() == UInt8(ascii: "-") || peek() == UInt8(ascii: ".") else { return false }
-        return peek(1) == peek() && peek(2) == peek() && isSpace(3)
-    }
-
-    // MARK: The document
-
-    /// Refuses control characters, before anything counts on their absence.
-    private mutating func checkText() throws(YAMLProblem) {
-        func line(of index: Int) -> Position {
-            Position(file: file, line: 1 + bytes[..<index].count { $0 == 0x0a })
-        }
-        let control = bytes.firstIndex { $0 < 0x20 && $0 != 0x09 && $0 != 0x0a && $0 != 0x0d || $0 == 0x7f }
-        if let control { throw problem("control characters are not allowed", at: line(of: control)) }
+        return try attempt(breaksAtSeparators: true)
     }
 
     private mutating func document() throws(YAMLProblem) -> Value? {
-        try skipToContent()
-        while column == 0 && peek() == UInt8(ascii: "%") {
-            let start = position
-            let text = restOfLine()
-            if text.hasPrefix("%YAML") && text.split(separator: " ").dropFirst().first != "1.1" {
-                // go-yaml refuses 1.2 as well; we read it.
-                guard text.split(separator: " ").dropFirst().first == "1.2" else {
-                    throw problem("found incompatible YAML document", at: start)
-                }
-            }
-            try skipToContent()
-        }
-        if isAtDocumentMark && peek() == UInt8(ascii: "-") { advance(3) }
-        try skipToContent()
-        if isAtEnd || isAtDocumentMark { return nil }
-        let value = try blockNode(parentIndent: -1, allowsCollection: true)
-        try skipToContent()
-        guard isAtEnd || isAtDocumentMark else { throw problem("did not find expected <document start>") }
+        guard try parser.next().kind == .documentStart else { return nil }
+        let first = try parser.next()
+        guard !first.isEmpty else { return nil }
+        let value = try node(first)
+        try readToEnd()
         guard Extent(of: value).pathBytes <= YAMLLimits.pathBytesMax else {
-            throw problem(
-                "the keys that lead to one value have more than \(YAMLLimits.pathBytesMax) bytes; shorten them",
-                at: value.position)
+            throw YAMLProblem(
+                position: value.position,
+                message: "the keys that lead to one value have more than \(YAMLLimits.pathBytesMax) bytes; shorten them"
+            )
         }
-        warnOfFurtherDocuments()
         return value
     }
 
-    private mutating func warnOfFurtherDocuments() {
-        while isAtDocumentMark {
-            advance(3)
-            try? skipToContent(isFlow: true)
+    /// Notes a further document that is not empty. Text after the first one is an error unless a mark ends that one.
+    private mutating func readToEnd() throws(YAMLProblem) {
+        var isMarked = try parser.next().kind == .documentEnd(isMarked: true)
+        var place: Position?
+        while place == nil {
+            do throws(YAMLProblem) {
+                let event = try parser.next()
+                switch event.kind {
+                case .streamEnd: return
+                case .documentStart, .documentEnd: isMarked = true
+                default: place = event.isEmpty ? nil : event.position
+                }
+            } catch {
+                guard isMarked else { throw error }
+                place = error.position
+            }
         }
-        guard !isAtEnd else { return }
-        extraDocument = problem(
+        let message =
             "only the first YAML document is read, as in docker stack deploy; put this one in a file of its own "
-                + "and add it with -c")
+            + "and add it with -c"
+        extraDocument = place.map { YAMLProblem(position: $0, message: message) }
     }
 
-    private mutating func restOfLine() -> String {
-        let start = index
-        while !isAtLineEnd { advance() }
-        return String(decoding: bytes[start..<index], as: UTF8.self)
+    /// Reads the node that begins with this event, applies its tag, and remembers it if it has an anchor.
+    private mutating func node(_ event: YAMLParser.Event) throws(YAMLProblem) -> Value {
+        let counted = valueCount
+        let content: Value.Content
+        var plain: String?
+        switch event.kind {
+        case .alias(let name): return try alias(name, at: event.position)
+        case .scalar(let text, let isPlain):
+            try checkEncoding(of: text, at: event.position)
+            plain = isPlain ? text : nil
+            content = isPlain ? PlainScalar.resolve(text) : .string(text)
+        default:
+            depth += 1
+            try checkDepth(depth, at: event.position)
+            content = event.kind == .list ? .list(try items()) : .map(try entries(of: event))
+            depth -= 1
+        }
+        try count(1, at: event.position)
+        var value = Value(content, at: event.position)
+        if let tag = event.tag { value = try Tag.apply(tag, to: value, plain: plain) }
+        if let plain, value.string == nil, !value.isNull, value.text != plain { value.spelling = plain }
+        if let anchor = event.anchor { anchors[anchor] = (value, valueCount - counted) }
+        return value
     }
 
-    // MARK: Counting
+    private mutating func items() throws(YAMLProblem) -> [Value] {
+        var items: [Value] = []
+        while case let event = try parser.next(), event.kind != .end { items.append(try node(event)) }
+        return items
+    }
 
-    mutating func make(_ content: Value.Content, at position: Position) throws(YAMLProblem) -> Value {
-        try count(1, at: position)
-        return Value(content, at: position)
+    /// Resolves merge keys and notes keys that stand twice.
+    private mutating func entries(of map: YAMLParser.Event) throws(YAMLProblem) -> [Value.Entry] {
+        var builder = MappingBuilder()
+        while case let event = try parser.next(), event.kind != .end {
+            var key = try key(event)
+            let value = try parser.next()
+            // In `{front:, back:}`, the colons reach libyaml as text.
+            if value.isEmpty, map.kind == .map(hasBraces: true), key.text.hasSuffix(":"),
+                event.kind == .scalar(key.text, isPlain: true)
+            {
+                key.text.removeLast()
+            }
+            builder.add(key, at: event.position, try node(value))
+        }
+        let entries = try builder.finish()
+        duplicates += builder.duplicates
+        if allowsRepeatedMerges {
+            warnings += builder.repeatedMerges.map {
+                YAMLProblem(
+                    position: $0.position, message: "\($0.message); the later one wins. Write <<: [*later, *earlier]")
+            }
+        } else {
+            duplicates += builder.repeatedMerges
+        }
+        return entries
+    }
+
+    private mutating func key(_ event: YAMLParser.Event) throws(YAMLProblem) -> Key {
+        // A key does not count as a value.
+        let counted = valueCount
+        let value = try node(event)
+        valueCount = counted
+        guard let text = value.string else { throw YAMLProblem(position: event.position, message: Key.notText(value)) }
+        let isMerge = event.kind == .scalar("<<", isPlain: true) && (event.tag?.hasSuffix(":merge") ?? true)
+        return Key(text: text, isMerge: isMerge)
+    }
+
+    private mutating func alias(_ name: String, at position: Position) throws(YAMLProblem) -> Value {
+        guard let (value, size) = anchors[name] else {
+            throw YAMLProblem(position: position, message: "unknown anchor '\(name)' referenced")
+        }
+        try count(size, at: position)
+        let extent = Extent(of: value)
+        try checkDepth(depth + extent.height, at: position)
+        aliasedBytes += extent.bytes
+        guard aliasedBytes <= YAMLLimits.aliasedBytesMax else {
+            throw YAMLProblem(
+                position: position,
+                message: "the file's aliases repeat more than \(YAMLLimits.aliasedBytesMax >> 20) MiB of text; use "
+                    + "fewer aliases, or move long texts to a config")
+        }
+        return value
     }
 
     private mutating func count(_ count: Int, at position: Position) throws(YAMLProblem) {
         valueCount += count
         guard valueCount <= YAMLLimits.valuesMax else {
-            throw problem(
-                "the file holds more than \(YAMLLimits.valuesMax) values once its aliases are expanded; use fewer "
-                    + "aliases, or split the file", at: position)
+            throw YAMLProblem(
+                position: position,
+                message: "the file holds more than \(YAMLLimits.valuesMax) values once its aliases are expanded; use "
+                    + "fewer aliases, or split the file")
         }
     }
 
-    mutating func enter() throws(YAMLProblem) {
-        depth += 1
-        try checkDepth(depth)
-    }
-
-    private func checkDepth(_ depth: Int) throws(YAMLProblem) {
+    private func checkDepth(_ depth: Int, at position: Position) throws(YAMLProblem) {
         guard depth <= YAMLLimits.depthMax else {
-            throw problem("exceeded max depth: collections are nested more than \(YAMLLimits.depthMax) deep")
+            throw YAMLProblem(
+                position: position,
+                message: "exceeded max depth: collections are nested more than \(YAMLLimits.depthMax) deep")
         }
     }
 
-    mutating func leave() { depth -= 1 }
-
-    // MARK: Properties and aliases
-
-    /// A node's anchor and tag.
-    struct Properties {
-        var anchor: String?
-        var tag: String?
-        var isEmpty: Bool { anchor == nil && tag == nil }
-    }
-
-    /// Reads `&anchor` and `!tag` in either order, on this line.
-    mutating func properties() throws(YAMLProblem) -> Properties {
-        var found = Properties()
-        while true {
-            if peek() == UInt8(ascii: "&") && found.anchor == nil {
-                advance()
-                found.anchor = try anchorName("anchor")
-            } else if peek() == UInt8(ascii: "!") && found.tag == nil {
-                let start = index
-                while !isSpace() && !(flowDepth > 0 && ",[]{}".utf8.contains(peek())) { advance() }
-                found.tag = String(decoding: bytes[start..<index], as: UTF8.self)
-            } else {
-                return found
-            }
-            skipBlanks()
-        }
-    }
-
-    private mutating func anchorName(_ what: String) throws(YAMLProblem) -> String {
-        let start = index
-        while !isSpace() && !",[]{}".utf8.contains(peek()) && !(peek() == UInt8(ascii: ":") && isSpace(1)) {
-            advance()
-        }
-        guard index > start else {
-            throw problem("did not find expected alphabetic or numeric character in the \(what)'s name")
-        }
-        return String(decoding: bytes[start..<index], as: UTF8.self)
-    }
-
-    /// Reads `*name` and puts in what it stands for.
-    mutating func alias() throws(YAMLProblem) -> Value {
-        let start = position
-        advance()
-        let name = try anchorName("alias")
-        guard let (value, size) = anchors[name] else {
-            throw problem("unknown anchor '\(name)' referenced", at: start)
-        }
-        try count(size, at: start)
-        let extent = Extent(of: value)
-        try checkDepth(depth + extent.height)
-        aliasedBytes += extent.bytes
-        guard aliasedBytes <= YAMLLimits.aliasedBytesMax else {
-            throw problem(
-                "the file's aliases repeat more than \(YAMLLimits.aliasedBytesMax >> 20) MiB of text; use fewer "
-                    + "aliases, or move long texts to a config", at: start)
-        }
-        return value
-    }
-
-    /// Remembers a node that has an anchor, and makes what its tag says of it.
-    mutating func finish(
-        _ value: Value, _ properties: Properties, countedFrom: Int, plain: String? = nil
-    ) throws(YAMLProblem) -> Value {
-        var value = value
-        if let tag = properties.tag { value = try Tag.apply(tag, to: value, plain: plain) }
-        if let plain, value.string == nil, !value.isNull, value.text != plain { value.spelling = plain }
-        if let anchor = properties.anchor { anchors[anchor] = (value, valueCount - countedFrom) }
-        return value
+    /// Refuses keys and values with bytes that are not text. Comments may have them.
+    private func checkEncoding(of text: String, at position: Position) throws(YAMLProblem) {
+        let file = parser.source.file
+        guard file.isDamaged(text) else { return }
+        // A value may have several lines.
+        let index = file.lines.dropFirst(position.line - 1).firstIndex { file.isDamaged($0) }
+        let place = Position(file: file.name, line: index.map { $0 + 1 } ?? position.line)
+        throw YAMLProblem(position: place, message: UserText.damage)
     }
 }

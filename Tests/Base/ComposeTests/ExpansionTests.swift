@@ -35,7 +35,7 @@ import Testing
         #expect(found == [true], "\(error?.description.prefix(300) ?? "")", sourceLocation: sourceLocation)
     }
 
-    @Test(arguments: [("&a @", "*a"), ("&a @", "{*a : v}"), ("&a {@: v}", "{<<: *a}")])
+    @Test(arguments: [("&a @", "*a"), ("&a @", "{*a : v}"), ("&a {? @ : v}", "{<<: *a}")])
     func `aliases pay for texts and keys`(anchor: String, use: String) {
         expectRefusal(
             "x-a: \(anchor.replacing("@", with: Self.long))\nx-b: [\(Self.each(200, use))]",

@@ -17,7 +17,7 @@ struct MeshTranslationTests {
 
     private func config(_ name: String, in stack: StackSpecs) -> String {
         let data: String = stack.configs.first { $0.name == name }?.data ?? ""
-        return String(decoding: Base64.decode(data, allowing: .whitespace) ?? [], as: UTF8.self)
+        return String(decoding: Base64.decode(lenient: data) ?? [], as: UTF8.self)
     }
 
     @Test func `mesh adds a proxy, and leaves other services alone`() throws {

@@ -120,7 +120,7 @@ import Testing
         #expect(errors(nested(StackLimits.depthMax + 1)).joined().contains("nested more than 100 deep"))
         let (open, close) = (String(repeating: "[", count: 60), String(repeating: "]", count: 60))
         #expect(errors("x-a: &a \(open)\(close)\nx-b: \(open)*a\(close)").joined().contains("more than 100 deep"))
-        #expect(errors("x-a:\n" + String(repeating: " &a\n", count: 10_000)).joined().contains("at most one anchor"))
+        #expect(errors("x-a:\n" + String(repeating: " &a\n", count: 10_000)).joined().hasPrefix("stack.yml:3:2: "))
     }
 
     @Test func `keys do not count as values`() throws {

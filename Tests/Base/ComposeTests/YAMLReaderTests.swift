@@ -3,6 +3,9 @@ import Testing
 @testable import Compose
 
 @Suite struct YAMLReaderTests {
+    private static let check = "; check the indentation, brackets and quotes"
+    private static let fromLine1 = " that begins at line 1" + check
+
     private func read(_ text: String) throws -> Value {
         try #require(try YAMLReader.read(Array(text.utf8), file: "f").document)
     }
@@ -32,27 +35,50 @@ import Testing
     }
 
     @Test(arguments: [
-        ("a: b: c", "f:1:5: mapping values are not allowed in this context"),
-        ("a: 1\n b: 2", "f:2:3: mapping values are not allowed in this context"),
-        ("a:\n  - b\n c: 1", "f:3:2: did not find expected key"),
-        ("a: [1", "f:1:6: did not find expected ',' or ']' to end what began at line 1"),
-        ("a: {b: 1}}", "f:1:10: did not find expected key"),
-        ("\ta: 1", "f:1:1: found character that cannot start any token: a tab cannot indent"),
-        ("a: *b", "f:1:4: unknown anchor 'b' referenced"),
-        ("a: 'x", "f:1:6: found unexpected end of stream in the quotes that began at line 1"),
-        ("a: \"\\z\"", "f:1:6: found unknown escape character"),
+        ("a: b: c", "f:1:5: mapping values are not allowed in this context" + check),
+        ("a: 1\n b: 2", "f:2:3: mapping values are not allowed in this context" + check),
+        ("a: 1\nb\n\nc: 2", "f:2:1: could not find expected ':'" + check),
+        ("a:\n  - b\n c: 1", "f:3:2: did not find expected key while parsing a block mapping" + fromLine1),
+        ("a: [1", "f:1:6: did not find expected ',' or ']' while parsing a flow sequence" + fromLine1),
+        ("a: {b: 1}}", "f:1:10: did not find expected key while parsing a block mapping" + fromLine1),
+        ("\ta: 1", "f:1:1: found character that cannot start any token; a tab cannot indent: replace it with spaces"),
+        ("a: *b", "f:1:4: unknown anchor 'b' referenced"), ("a: *b.c", "f:1:4: unknown anchor 'b.c' referenced"),
+        ("a: 'x", "f:1:6: found unexpected end of stream while scanning a quoted scalar" + fromLine1),
+        (
+            "a: \"\\z\"",
+            "f:1:5: found unknown escape character while parsing a quoted scalar that begins at line 1; double the "
+                + "backslash, or use single quotes"
+        ),
+        ("a: ['${A:?}', @]", "f:1:15: found character that cannot start any token" + check),
+        ("# a\n%TAG ! b\n---\na: 1", "f:2:1: %TAG directives are not read: remove this line"),
+        ("  a: 1\nb: 2", "f:2:1: did not find expected <document start>" + check),
         ("1: a", "f:1:1: the key 1 is an integer: put it in quotes"),
         (
             "a: 1\nb: 2\na: 3\nb: 4",
             "f:3:1: mapping key \"a\" already defined at line 1\nf:4:1: mapping key \"b\" already defined at line 2"
         ),
-        ("a: \"\u{1}\"", "f:1:1: control characters are not allowed"),
-        ("- a\nb: 1", "f:2:1: did not find expected <document start>"),
-        ("a: - b", "f:1:4: block sequence entries are not allowed in this context"),
+        ("a:\n  \"\u{1}\"", "f:2:1: control characters are not allowed: remove them"),
+        ("- a\nb: 1", "f:2:1: did not find expected '-' indicator while parsing a block collection" + fromLine1),
+        ("a: - b", "f:1:4: block sequence entries are not allowed in this context" + check),
         ("a: !!int x", "f:1:4: cannot decode a string `x` as a !!int"),
     ])
     func `what is wrong is said with its place`(text: String, complaint: String) {
         #expect(problem(text) == complaint)
+    }
+
+    @Test(arguments: [
+        ("a: 1\n\t\n \t# b\nc:\t2\t\n", "{a: 1, c: 2}"), ("a:\n-\tb\n- \t- c", "a: [b, [c]]"),
+        ("a: |\n  \tb\n  \t# c\n  \t\n\t\nd: 1", #"{a: "\tb\n\t# c\n\t\n", d: 1}"#),
+        ("a: |\n  b\n\t\n  # c\n", #"a: "b\n\n# c\n""#), ("a: \"b\n\t\n  c\"", #"a: "b\nc""#),
+        ("a: &php8.3 x\nb: [*php8.3, '*a.b', c&d.e]", #"{a: x, b: [x, "\x2aa.b", "c\x26d.e"]}"#),
+        ("a: [:80, ?b, c:?d, e:]", #"a: ["\x3a80", "\x3fb", "c\x3a?d", "e\x3a"]"#),
+        ("a: {b:, c: :1, d:}", #"a: {b: null, c: "\x3a1", d: null}"#), (#"{"a":[1],"b" :2}"#, "{a: [1], b: 2}"),
+        (#"a: ["\'", "\\'", '\', b\']"#, #"a: ["'", "\x5c'", "\x5c", "b\x5c'"]"#),
+        ("# \u{92}\na: b\u{92}", #"a: "b\x92""#), ("a: \"b \u{2028} c\"", #"a: "b \L c""#),
+        ("a: !!binary |\n  Zm9v\n  Yg = =\n", "a: foob"),
+    ])
+    func `forms that libyaml alone would refuse or misread`(written: String, plain: String) throws {
+        #expect(try read(written).hasSameContent(as: read(plain)))
     }
 
     @Test func `bytes that are no text are refused`() {
