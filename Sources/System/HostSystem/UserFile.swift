@@ -6,7 +6,9 @@ package enum UserFile {
     /// The largest file that is read whole, in bytes; archives are streamed instead.
     package static let bytesMax = 8 << 20
 
-    package static func text(_ path: String) throws(SwarmError) -> UserText { UserText(try bytes(path), name: path) }
+    package static func text(_ path: String) throws(SwarmError) -> UserText {
+        try UserText(bytes(path), name: path).checked()
+    }
 
     package static func bytes(_ path: String) throws(SwarmError) -> [UInt8] {
         let descriptor: CInt = try open(path)

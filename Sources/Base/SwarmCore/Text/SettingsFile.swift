@@ -22,12 +22,13 @@ package struct SettingsFile: Sendable {
 
     package let text: UserText
     package private(set) var entries: [Entry] = []
-    /// Older releases read nothing of a file that is not valid UTF-8, and started.
+    /// Older releases read nothing of a file that is not valid UTF-8, and started. UTF-16 and UTF-32 without a mark
+    /// do not count, because the daemon would start without any of its settings.
     package let wasIgnored: Bool
 
     package init(_ bytes: [UInt8], name: String = path) {
         text = UserText(bytes, name: name)
-        wasIgnored = String(validating: bytes, as: UTF8.self) == nil
+        wasIgnored = String(validating: bytes, as: UTF8.self) == nil && !text.lacksMark
         var rest = Array(text.lines.enumerated())[...]
         while let (index, first) = rest.popFirst() {
             guard !Self.isBlankOrComment(first) else { continue }

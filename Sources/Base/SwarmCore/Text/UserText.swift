@@ -1,13 +1,19 @@
+import FoundationEssentials
+
 /// The text of a file that a person wrote, however their editor or shell saved it.
 ///
-/// It reads UTF-8, UTF-16 and UTF-32, with or without a byte order mark, and lines that end with LF, CRLF or CR. It
-/// never guesses a legacy encoding such as Latin-1: those bytes may stand in comments, and are an error in values.
-/// Secrets and passphrases are bytes and do not pass through it.
+/// It is UTF-8 unless a byte order mark says UTF-16 or UTF-32, and lines end with LF, CRLF or CR. No encoding is
+/// guessed: other bytes may stand in comments, and are an error in values. Secrets and passphrases are bytes and do
+/// not pass through it.
 package struct UserText: Sendable {
     /// What is wrong with a damaged line, and the remedy.
     package static let damage = "this line is not UTF-8 text: save the file as UTF-8"
 
-    private static let mark: [UInt8] = [0xef, 0xbb, 0xbf]
+    /// The marks of UTF-32 come first, because one begins like that of UTF-16.
+    static let wideMarks: [(mark: [UInt8], encoding: String.Encoding)] = [
+        ([0xff, 0xfe, 0, 0], .utf32), ([0, 0, 0xfe, 0xff], .utf32), ([0xff, 0xfe], .utf16), ([0xfe, 0xff], .utf16),
+    ]
+    static let mark: [UInt8] = [0xef, 0xbb, 0xbf]
     private static let replacement: Unicode.Scalar = "\u{fffd}"
 
     /// The file, as errors name it.
@@ -16,10 +22,17 @@ package struct UserText: Sendable {
     package let text: String
     /// Whether every byte was text.
     package let isIntact: Bool
+    /// Whether it begins with a zero byte, as UTF-16 and UTF-32 do without a mark. No part of such a file is usable.
+    let lacksMark: Bool
 
     /// For a parser that knows which parts are values, and passes them to ``check(_:line:)``.
     package init(_ bytes: [UInt8], name: String, keepingLineEnds: Bool = false) {
-        let (decoded, isValid): (String, Bool) = Self.unicode(bytes)
+        let wide = Self.wideMarks.first { bytes.starts(with: $0.mark) }.flatMap { mark, encoding in
+            // Foundation drops an incomplete unit at the end, so NUL marks that damage.
+            String(bytes: bytes, encoding: encoding).map { $0 + (bytes.count.isMultiple(of: mark.count) ? "" : "\0") }
+        }
+        let valid = wide ?? String(validating: bytes, as: UTF8.self)
+        let decoded = valid ?? String(decoding: bytes, as: UTF8.self)
         var result: [UInt8] = []
         var rest: ArraySlice<UInt8> = Array(decoded.utf8)[...]
         var hasNUL = false
@@ -38,7 +51,14 @@ package struct UserText: Sendable {
                 result.append(byte)
             }
         }
-        (self.name, text, isIntact) = (name, String(decoding: result, as: UTF8.self), isValid && !hasNUL)
+        (self.name, text, isIntact) = (name, String(decoding: result, as: UTF8.self), valid != nil && !hasNUL)
+        lacksMark = wide == nil && bytes.prefix(2).contains(0)
+    }
+
+    /// For a reader that cannot tell which line is at fault, such as that of certificates.
+    package func checked() throws(SwarmError) -> UserText {
+        guard lacksMark else { return self }
+        throw SwarmError(.invalidArgument, "\(place(1)): \(Self.damage)")
     }
 
     /// The text without a byte order mark, and with LF line ends unless they are kept.
@@ -81,33 +101,5 @@ package struct UserText: Sendable {
             isAtWord = character.isWhitespace
             return false
         }
-    }
-
-    /// Without a mark, the zero bytes of the first characters tell the encoding, as in RFC 4627, section 3.
-    private static func unicode(_ bytes: [UInt8]) -> (text: String, isValid: Bool) {
-        func byte(_ index: Int) -> UInt8 { index < bytes.count ? bytes[index] : 1 }
-        switch (byte(0), byte(1), byte(2), byte(3)) {
-        case (0xff, 0xfe, 0, 0), (1..., 0, 0, 0): return unicode(bytes, UTF32.self, isBigEndian: false)
-        case (0, 0, 0xfe, 0xff), (0, 0, 0, 1...): return unicode(bytes, UTF32.self, isBigEndian: true)
-        case (0xff, 0xfe, _, _), (1..., 0, 1..., 0): return unicode(bytes, UTF16.self, isBigEndian: false)
-        case (0xfe, 0xff, _, _), (0, 1..., 0, 1...): return unicode(bytes, UTF16.self, isBigEndian: true)
-        default:
-            let valid: String? = String(validating: bytes, as: UTF8.self)
-            return (valid ?? String(decoding: bytes, as: UTF8.self), valid != nil)
-        }
-    }
-
-    private static func unicode<Encoding: Unicode.Encoding>(
-        _ bytes: [UInt8], _ encoding: Encoding.Type, isBigEndian: Bool
-    ) -> (text: String, isValid: Bool) {
-        let width: Int = Encoding.CodeUnit.bitWidth / 8
-        var units: [Encoding.CodeUnit] = stride(from: 0, through: bytes.count - width, by: width).map { start in
-            let unit: Encoding.CodeUnit = bytes[start..<start + width].reduce(0) { $0 << 8 | Encoding.CodeUnit($1) }
-            return isBigEndian ? unit : unit.byteSwapped
-        }
-        // NUL marks the incomplete unit at the end as damage.
-        if !bytes.count.isMultiple(of: width) { units.append(0) }
-        let valid: String? = String(validating: units, as: encoding)
-        return (valid ?? String(decoding: units, as: encoding), valid != nil)
     }
 }

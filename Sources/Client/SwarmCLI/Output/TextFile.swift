@@ -13,7 +13,7 @@ package enum TextFile {
 
     /// Refuses nothing, for formats that allow any text around their values, such as PEM.
     package static func text(_ path: String) throws(SwarmError) -> UserText {
-        UserText(try bytes(path), name: name(path))
+        try UserText(bytes(path), name: name(path)).checked()
     }
 
     package static func bytes(_ path: String) throws(SwarmError) -> [UInt8] {

@@ -15,10 +15,24 @@ import Testing
     @Test(arguments: ["", "\u{feff}", "\u{feff}\u{feff}"], ["\n", "\r\n", "\r"])
     func `every encoding and line end gives the same text`(mark: String, end: String) throws {
         let written = "A=é😀\(end)\(end)B=\u{fffd}\(end)"
-        for bytes in encodings(of: mark + written) {
+        for bytes in encodings(of: mark + written).prefix(mark.isEmpty ? 1 : 5) {
             #expect(try UserText.decode(bytes, name: "f") == "A=é😀\n\nB=\u{fffd}\n")
             #expect(try UserText.decode(bytes, name: "f", keepingLineEnds: true) == written)
         }
+    }
+
+    @Test(arguments: ["A=1\n", "# é\nA=1", "A"])
+    func `wide text without a mark is refused`(text: String) {
+        for bytes in encodings(of: text).dropFirst() {
+            let error = #expect(throws: SwarmError.self) { try UserText.decode(bytes, name: "f") }
+            #expect(error?.message.hasPrefix("f, line") == true && error?.message.hasSuffix(UserText.damage) == true)
+            #expect(throws: SwarmError.self) { try UserText(bytes, name: "f").checked() }
+            #expect(!SettingsFile(bytes).wasIgnored)
+        }
+    }
+
+    @Test func `wide text with an invalid unit is refused`() {
+        #expect(throws: SwarmError.self) { try UserText.decode([0xff, 0xfe, 0x0a, 0, 0, 0xd8], name: "f") }
     }
 
     @Test func `joined and empty files are read`() throws {
@@ -44,7 +58,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "# é\r\nA=é", "\rA=x#é", "\nA=\"x #é\"", "A=1\nB\0=\02\0", "\u{ff}\u{fe}\n\0A", "\u{ff}\u{fe}\n\0\0Ø",
+        "# é\r\nA=é", "\rA=x#é", "\nA=\"x #é\"", "A=1\nB\0=\02\0", "\u{ff}\u{fe}\n\0A",
     ])
     func `other damage is refused with its line`(text: String) {
         for keepsLineEnds in [false, true] {
