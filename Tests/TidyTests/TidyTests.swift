@@ -67,16 +67,20 @@ import Testing
         }
     }
 
-    @Test func `pure modules reach for no clock, thread, randomness or framework`() {
+    @Test func `pure modules reach for no clock, thread, randomness or I/O`() {
         let banned = [
-            "import Foundation", "import NIO", " async ", "await ", " Task {", "Task.detached", ".random(in: ",
+            "import NIO", " async ", "await ", " Task {", "Task.detached", ".random(in: ",
             ".shuffled()", ".randomElement()", "Logger", "Mutex", "fatalError(", "ContinuousClock", "Glibc",
+            " Date()", "Date.now", "UUID()", "FileManager", "ProcessInfo", "TimeZone.current", "Locale.current",
+            "Data(contentsOf", "String(contentsOf", "yaml_parser_set_input_file", "archive_read_open_f",
+            "archive_write_open_f", "archive_read_disk", "archive_write_disk",
         ]
         for file in Self.files(under: "Sources") where Self.tiers[file.module] == "pure" {
             // Ports are protocols of the outside world: their methods are asynchronous by nature.
             let isPort = file.module == "Ports" || ["/ControlPlane.swift", "/ImagePeers.swift"].contains(where: file.path.hasSuffix)
             let banned = banned.filter { !isPort || ![" async ", "await "].contains($0) }
             for (index, line) in file.lines.enumerated() where !line.containsBytes(of: "//") {
+                #expect(!line.hasSuffix("import Foundation"), "\(file.path) may import only FoundationEssentials")
                 for word in banned where line.containsBytes(of: word) && !line.containsBytes(of: "using:") {
                     Issue.record("\(file.path):\(index + 1) contains '\(word)'")
                 }

@@ -139,7 +139,7 @@ package final class EngineClient: Sendable {
         _ method: HTTPVerb, _ path: String, _ query: Query, headers: [(String, String)],
         body: HTTPClientRequest.Body? = nil
     ) async throws(SwarmError) -> HTTPClientResponse {
-        let target = PercentCoding.encode(path, keeping: "/:@") + query.text
+        let target = path.urlEncoded(keeping: "/:@") + query.text
         var request = HTTPClientRequest(url: address.url(target))
         request.method = method.method
         request.headers.add(name: "Host", value: host.name)

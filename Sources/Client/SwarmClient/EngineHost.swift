@@ -71,7 +71,7 @@ enum DialAddress {
     /// The address of a path, in the form that the HTTP client understands.
     func url(_ target: String) -> String {
         switch self {
-        case .unix(let path): "http+unix://\(PercentCoding.encode(path, keeping: ""))\(target)"
+        case .unix(let path): "http+unix://\(path.urlEncoded())\(target)"
         case .tcp(let host, let port, let isSecure): "\(isSecure ? "https" : "http")://\(host):\(port)\(target)"
         }
     }
@@ -102,7 +102,7 @@ package struct Query: Sendable, ExpressibleByDictionaryLiteral {
     var text: String {
         guard !items.isEmpty else { return "" }
         let pairs = items.map {
-            PercentCoding.encode($0.name, keeping: "") + "=" + PercentCoding.encode($0.value, keeping: "")
+            $0.name.urlEncoded() + "=" + $0.value.urlEncoded()
         }
         return "?" + pairs.joined(separator: "&")
     }

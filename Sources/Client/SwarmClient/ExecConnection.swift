@@ -23,7 +23,7 @@ package struct ExecConnection: Sendable {
         let payload = try EngineClient.encode(body)
         let authorization = client.token.map { "Authorization: \($0.header)\r\n" } ?? ""
         let head = """
-            POST \(PercentCoding.encode(path, keeping: "/"))\(query.text) HTTP/1.1\r
+            POST \(path.urlEncoded(keeping: "/"))\(query.text) HTTP/1.1\r
             Host: \(client.host.name)\r
             \(authorization)User-Agent: swarmctl\r
             Content-Type: application/json\r

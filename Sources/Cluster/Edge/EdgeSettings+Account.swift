@@ -19,7 +19,7 @@ extension EdgeSettings {
     /// The external account binding (RFC 8555, section 7.3.4).
     package var binding: (id: String, key: [UInt8])? {
         guard wantsBinding, let id = variable("LEGO_EAB_KID"), let text = variable("LEGO_EAB_HMAC"),
-            let key = Base64.decode(text, allowing: .anyAlphabet), !key.isEmpty
+            let key = Base64.decode(lenient: text), !key.isEmpty
         else { return nil }
         return (id, key)
     }

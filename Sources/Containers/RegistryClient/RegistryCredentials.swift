@@ -39,8 +39,8 @@ package struct RegistryCredentials: Sendable, Equatable {
     /// Reads the header: base64url of a JSON object; nothing and `{}` mean no credentials.
     package init?(header: String?) throws(SwarmError) {
         guard let header, !header.isEmpty else { return nil }
-        guard header.utf8.count <= Self.bytesMax, let data = Self.decodeBase64(header),
-            let wire = try? JSONDecoder().decode(Wire.self, from: data)
+        guard header.utf8.count <= Self.bytesMax, let data = Base64.decode(lenient: header),
+            let wire = try? JSONDecoder().decode(Wire.self, from: Data(data))
         else {
             throw SwarmError(
                 .invalidArgument,
@@ -48,20 +48,12 @@ package struct RegistryCredentials: Sendable, Equatable {
         }
         (username, password) = (wire.username ?? "", wire.password ?? "")
         (identityToken, registryToken) = (wire.identitytoken ?? "", wire.registrytoken ?? "")
-        if username.isEmpty, let auth = wire.auth, let pair = Self.decodeBase64(auth) {
+        if username.isEmpty, let auth = wire.auth, let pair = Base64.decode(lenient: auth) {
             let halves = String(decoding: pair, as: UTF8.self).split(
                 separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
             if halves.count == 2 { (username, password) = (String(halves[0]), String(halves[1])) }
         }
         if isEmpty { return nil }
         server = LoginScope.server(of: header)
-    }
-
-    /// Both alphabets, with and without padding: clients differ.
-    private static func decodeBase64(_ text: String) -> Data? {
-        var plain = text.replacing("-", with: "+").replacing("_", with: "/")
-        while plain.hasSuffix("=") { plain.removeLast() }
-        plain += String(repeating: "=", count: (4 - plain.utf8.count % 4) % 4)
-        return Data(base64Encoded: plain)
     }
 }

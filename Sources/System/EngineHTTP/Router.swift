@@ -303,26 +303,6 @@ private func percentDecoded(_ text: Substring, plus: Bool) -> String {
     guard bytes.contains(UInt8(ascii: "%")) || (plus && bytes.contains(UInt8(ascii: "+"))) else {
         return String(text)
     }
-    func nibble(_ byte: UInt8) -> UInt8? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-        default: nil
-        }
-    }
-    var out: [UInt8] = []
-    out.reserveCapacity(bytes.count)
-    var rest = bytes[...]
-    while let byte = rest.popFirst() {
-        if byte == UInt8(ascii: "%"), rest.count >= 2, let high = nibble(rest.first ?? 0),
-            let low = nibble(rest.dropFirst().first ?? 0)
-        {
-            out.append(high << 4 | low)
-            rest = rest.dropFirst(2)
-        } else {
-            out.append(plus && byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
-        }
-    }
-    return String(decoding: out, as: UTF8.self)
+    let spaced = plus ? String(decoding: bytes.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...] : text
+    return String(decoding: spaced.percentDecodedBytes, as: UTF8.self)
 }

@@ -2,8 +2,8 @@ import SwarmCore
 import Testing
 
 struct Base64Tests {
-    private func text(_ encoded: String, _ leniency: Base64.Leniency) -> String? {
-        Base64.decode(encoded, allowing: leniency).map { String(decoding: $0, as: UTF8.self) }
+    private func text(_ encoded: String) -> String? {
+        Base64.decode(lenient: encoded).map { String(decoding: $0, as: UTF8.self) }
     }
 
     @Test(arguments: [
@@ -12,8 +12,7 @@ struct Base64Tests {
     func `every decoder reads the vectors of RFC 4648`(plain: String, encoded: String) {
         #expect(Base64.string(Array(plain.utf8)) == encoded)
         #expect(Base64.decode(Array(encoded.utf8)) == Array(plain.utf8))
-        #expect(text(encoded, .whitespace) == plain && text(encoded, .anyAlphabet) == plain)
-        #expect(Base64.decodedCount(encoded) == plain.utf8.count)
+        #expect(text(encoded) == plain)
     }
 
     @Test func `every byte value survives a round trip at each alignment`() {
@@ -34,18 +33,16 @@ struct Base64Tests {
         }
     }
 
-    @Test func `YAML binary allows white space and missing padding`() {
-        #expect(text(" Zm9v\r\n\tYg = =\n", .whitespace) == "foob")
-        #expect(text("Zm9vYh", .whitespace) == "foob")
-        for wrong in ["Zm9v=", "Zg==Zg", "Zm9vY", "Zm8-"] { #expect(text(wrong, .whitespace) == nil, "\(wrong)") }
+    @Test func `secret data allows both alphabets, line breaks and missing padding`() {
+        for encoded in ["+/8=", "-_8", "-_\r\n8=\n"] { #expect(Base64.decode(lenient: encoded) == [0xFB, 0xFF]) }
+        #expect(text("Zm9vYh") == "foob")
+        for wrong in ["Zm 9v", "Zg==Zg", "Zg==Zg==", "Zg=g", "Zg===", "Zm9vY", "===="] {
+            #expect(text(wrong) == nil, "\(wrong)")
+        }
     }
 
-    @Test func `secret data allows both alphabets and line breaks`() {
-        for encoded in ["+/8=", "-_8", "-_\r\n8=\n"] {
-            #expect(Base64.decode(encoded, allowing: .anyAlphabet) == [0xFB, 0xFF])
-            #expect(Base64.decodedCount(encoded) == 2)
-        }
-        #expect(text("Zm 9v", .anyAlphabet) == nil)
-        for wrong in ["Zm 9v", "Zg==Zg", "Zg===", "Zm9vY"] { #expect(Base64.decodedCount(wrong) == 0, "\(wrong)") }
+    @Test func `the alphabet for URLs has padding only on request`() {
+        #expect(Base64.urlString([0xFB, 0xFF]) == "-_8")
+        #expect(Base64.urlString([0xFB, 0xFF], padded: true) == "-_8=")
     }
 }

@@ -216,7 +216,7 @@ extension StackPlan {
 
     /// Data is told by its size only: it may be secret, and is long.
     private static func size(_ base64: String) -> String {
-        "\(Base64.decode(base64, allowing: .whitespace)?.count ?? 0) bytes"
+        "\(Base64.decode(lenient: base64)?.count ?? 0) bytes"
     }
 
     private mutating func leave(

@@ -34,7 +34,7 @@ package enum LoginScope {
     }
 
     private static func members(of header: String) -> [JSONMember] {
-        Base64.decode(header, allowing: .anyAlphabet).flatMap { try? JSONValue(parsing: $0) }?.members ?? []
+        Base64.decode(lenient: header).flatMap { try? JSONValue(parsing: $0) }?.members ?? []
     }
 
     private static func host(_ server: String) -> String {

@@ -11,7 +11,7 @@ extension SecretSpec {
             // Secrets come from drivers only where a plugin brings one, and this engine has no plugins.
             throw Rejection.unknown("plugin \"\(name)\" not found")
         }
-        guard (1..<Self.maximumDataBytes).contains(Base64.decodedCount(data ?? "")) else {
+        guard (1..<Self.maximumDataBytes).contains(Base64.decode(lenient: data ?? "")?.count ?? 0) else {
             throw Rejection.invalid("secret data must be larger than 0 and less than 512000 bytes")
         }
     }
@@ -23,7 +23,7 @@ extension ConfigSpec {
 
     package func validate() throws(SwarmError) {
         try NameRule.checkFile(name)
-        guard (1..<Self.maximumDataBytes).contains(Base64.decodedCount(data ?? "")) else {
+        guard (1..<Self.maximumDataBytes).contains(Base64.decode(lenient: data ?? "")?.count ?? 0) else {
             throw Rejection.invalid("config data must be larger than 0 and less than 1024000 bytes")
         }
     }

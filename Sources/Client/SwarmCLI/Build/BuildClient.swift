@@ -181,13 +181,12 @@ struct BuildClient {
         var logins: [String: JSONValue] = [:]
         for image in (plan?.images ?? []) + [options.builderImage].compactMap(\.self) {
             guard let server = ImageReferenceParts(image)?.server, let header = RegistryLogin.header(for: image),
-                let data = Data(base64Encoded: header.replacing("-", with: "+").replacing("_", with: "/"))
+                let data = Base64.decode(lenient: header)
             else { continue }
-            logins[server] = try? JSONValue(parsing: Array(data))
+            logins[server] = try? JSONValue(parsing: data)
         }
         guard !logins.isEmpty else { return [] }
-        let text = Data(JSONValue.object(logins.map { JSONMember($0.key, $0.value) }).compact.utf8)
-            .base64EncodedString()
-        return [("X-Registry-Config", text.replacing("+", with: "-").replacing("/", with: "_"))]
+        let text = JSONValue.object(logins.map { JSONMember($0.key, $0.value) }).compact
+        return [("X-Registry-Config", Base64.urlString(Array(text.utf8), padded: true))]
     }
 }

@@ -42,7 +42,7 @@ package struct SSHDestination: Sendable, Equatable {
         guard !text.contains("?"), !text.contains("#") else { throw invalid("it has a query or a fragment") }
         if let at = authority.lastIndex(of: "@") {
             // ssh may put the user and the host into a shell command, such as a ProxyCommand.
-            guard let name = Self.percentDecoded(authority[..<at]), Self.isName(name, punctuation: "._-@+\\") else {
+            guard let name = authority[..<at].percentDecoded, Self.isName(name, punctuation: "._-@+\\") else {
                 throw invalid("the user name is not valid")
             }
             user = name
@@ -50,7 +50,7 @@ package struct SSHDestination: Sendable, Equatable {
         }
         var portText: Substring
         if address.hasPrefix("["), let end = address.firstIndex(of: "]") {
-            host = Self.percentDecoded(address[..<end].dropFirst()) ?? ""
+            host = address[..<end].dropFirst().percentDecoded ?? ""
             portText = address[end...].dropFirst()
         } else {
             host = String(address.prefix { $0 != ":" })
@@ -107,21 +107,5 @@ package struct SSHDestination: Sendable, Equatable {
     private static func isName(_ text: String, punctuation: String) -> Bool {
         !text.isEmpty && !text.hasPrefix("-")
             && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || punctuation.contains($0) }
-    }
-
-    private static func percentDecoded(_ text: Substring) -> String? {
-        var (rest, bytes) = (Array(text.utf8)[...], [UInt8]())
-        while let byte = rest.popFirst() {
-            guard byte == UInt8(ascii: "%") else {
-                bytes.append(byte)
-                continue
-            }
-            guard rest.count >= 2, let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) else {
-                return nil
-            }
-            bytes.append(value)
-            rest = rest.dropFirst(2)
-        }
-        return String(decoding: bytes, as: UTF8.self)
     }
 }

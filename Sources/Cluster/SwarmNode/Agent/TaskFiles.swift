@@ -49,7 +49,7 @@ struct TaskFiles {
     private func expanded(
         _ data: String?, _ driver: Driver?, _ what: String, _ spec: ContainerSpec, _ template: TaskTemplate
     ) throws(SwarmError) -> [UInt8] {
-        let bytes = Base64.decode(data ?? "", allowing: .anyAlphabet) ?? []
+        let bytes = Base64.decode(lenient: data ?? "") ?? []
         guard let name = driver?.name, !name.isEmpty else { return bytes }
         guard name == "golang" else {
             throw SwarmError(.invalidArgument, "failed to expand \(what): unrecognized template type: \(name)")
@@ -71,7 +71,7 @@ struct TaskFiles {
     }
 
     private static func text(_ data: String?) -> String {
-        String(decoding: Base64.decode(data ?? "", allowing: .anyAlphabet) ?? [], as: UTF8.self)
+        String(decoding: Base64.decode(lenient: data ?? "") ?? [], as: UTF8.self)
     }
 }
 

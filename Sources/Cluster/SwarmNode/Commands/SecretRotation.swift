@@ -51,9 +51,6 @@ package struct SecretRotation {
         let users: [Service] = services(using: Set(versions.map(\.id)))
         try authorize(principal, toChange: users)
         try SecretSpec(name: secret.spec.name, data: encoded).validate()
-        guard Base64.decode(encoded, allowing: .whitespace) != nil else {
-            throw SwarmError(.invalidArgument, "cannot rotate secret \(secret.spec.name): Data is not in base 64")
-        }
         let replaced: Set<ObjectID> = Set(versions.filter { $0.spec.data != encoded }.map(\.id))
         let affected: Set<ObjectID> = Set(services(using: replaced).map(\.id))
         let secrets: [Secret] = versions(holding: encoded)

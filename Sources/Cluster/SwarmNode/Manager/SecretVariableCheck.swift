@@ -9,7 +9,7 @@ enum SecretVariableCheck {
         let secrets: [String: ObjectID] = SecretVariable.secrets(in: spec.taskTemplate.containerSpec)
         for variable in variables {
             guard let data = secrets[variable.path].flatMap(find)?.spec.data else { continue }
-            do { _ = try variable.entry(for: Base64.decode(data, allowing: .anyAlphabet) ?? []) } catch {
+            do { _ = try variable.entry(for: Base64.decode(lenient: data) ?? []) } catch {
                 throw SwarmError(error.code, "service \(spec.name): \(error.message)")
             }
         }

@@ -38,21 +38,21 @@ struct CosignSignature: Sendable {
     private init?(payload: [UInt8], signature: String) {
         guard let claims = Self.decode(SimpleSigning.self, payload)?.critical,
             claims.type == "cosign container image signature", let digest = claims.image["docker-manifest-digest"],
-            let signature = Base64.decode(signature, allowing: .anyAlphabet)
+            let signature = Base64.decode(lenient: signature)
         else { return nil }
         (message, signatures, digests) = (payload, [signature], [digest])
     }
 
     private init?(bundle: [UInt8]) {
         guard let envelope = Self.decode(Bundle.self, bundle)?.dsseEnvelope, envelope.payloadType == Self.statementType,
-            let payload = Base64.decode(envelope.payload, allowing: .anyAlphabet),
+            let payload = Base64.decode(lenient: envelope.payload),
             let statement = Self.decode(Statement.self, payload), statement.predicateType == Self.predicateType
         else { return nil }
         // DSSE signs the payload together with its type, each after its length.
         message = Array("DSSEv1 \(Self.statementType.utf8.count) \(Self.statementType) \(payload.count) ".utf8)
         message += payload
         signatures = envelope.signatures.prefix(Self.maximumEnvelopeSignatures).compactMap {
-            Base64.decode($0.sig, allowing: .anyAlphabet)
+            Base64.decode(lenient: $0.sig)
         }
         digests = statement.subject.compactMap { $0.digest["sha256"].map { "sha256:" + $0 } }
     }

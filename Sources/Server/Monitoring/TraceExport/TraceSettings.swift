@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Where spans go, and which traces are recorded.
 package struct TraceSettings: Sendable, Equatable {
     /// Nil turns tracing off.
@@ -57,7 +59,7 @@ package struct TraceSettings: Sendable, Equatable {
         var pairs: [(key: String, value: String)] = []
         for item in text.split(separator: ",") where !trimmed(item).isEmpty {
             let parts = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(trimmed)
-            guard parts.count == 2, !parts[0].isEmpty, let value = percentDecoded(parts[1]) else { return nil }
+            guard parts.count == 2, !parts[0].isEmpty, let value = parts[1].percentDecoded else { return nil }
             pairs.append((String(parts[0]), value))
         }
         return pairs
@@ -116,17 +118,5 @@ package struct TraceSettings: Sendable, Equatable {
         var text = text.drop(while: \.isWhitespace)
         while text.last?.isWhitespace == true { text.removeLast() }
         return text
-    }
-
-    private static func percentDecoded(_ text: Substring) -> String? {
-        let parts = text.split(separator: "%", omittingEmptySubsequences: false)
-        var bytes = Array(parts[0].utf8)
-        for part in parts.dropFirst() {
-            let digits = part.prefix(2)
-            guard digits.count == 2, digits.allSatisfy(\.isHexDigit), let byte = UInt8(digits, radix: 16)
-            else { return nil }
-            bytes += [byte] + part.dropFirst(2).utf8
-        }
-        return String(validating: bytes, as: UTF8.self)
     }
 }

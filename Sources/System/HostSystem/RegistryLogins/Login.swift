@@ -27,7 +27,7 @@ package struct Login: Sendable, Equatable {
         if !registryToken.isEmpty { fields["registrytoken"] = registryToken }
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
-        return (try? encoder.encode(fields))?.base64EncodedString().replacing("+", with: "-").replacing("/", with: "_")
+        return try? Base64.urlString(Array(encoder.encode(fields)), padded: true)
     }
 
     /// `host[:port]` of a server name, which may be a URL. All names of Docker Hub give `docker.io`.

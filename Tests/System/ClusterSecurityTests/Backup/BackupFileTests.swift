@@ -50,7 +50,7 @@ import Testing
             fqB5DU9GItZtUA4bSqj7iCF942ZnuOjTHVxvzDdNrUHAX5MRJ4k9UcXlyWInxVJA/0OMo7v8nXe0hHEwmB8WlEup3ul52AGZ9gpI
             Gk9A23NtcILNSmjIDZU7620Z8miWBWjWeKnv2u69SDXGSlPM8V1OyuvNrFAnYxgnOWPm
             """
-        let bytes = try #require(Base64.decode(text, allowing: .whitespace))
+        let bytes = try #require(Base64.decode(lenient: text))
         #expect(try BackupFile(decrypting: bytes, with: passphrase) == backup)
     }
 

@@ -14,7 +14,7 @@ struct IdentityToken: Sendable {
 
     init(_ text: String) throws(SwarmError) {
         let texts: [Substring] = text.split(separator: ".", maxSplits: 3, omittingEmptySubsequences: false)
-        let parts: [[UInt8]] = texts.compactMap { Base64.decode(String($0), allowing: .anyAlphabet) }
+        let parts: [[UInt8]] = texts.compactMap { Base64.decode(lenient: String($0)) }
         guard text.utf8.count <= Self.bytesMax, texts.count == 3, parts.count == 3,
             let header = try? JSONValue(parsing: parts[0]), let claims = try? JSONValue(parsing: parts[1]),
             header["crit"] == nil

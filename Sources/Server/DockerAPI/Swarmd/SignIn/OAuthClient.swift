@@ -107,7 +107,7 @@ struct OAuthClient {
     private func post(_ fields: [String: String], to url: String, secretInForm: Bool) async throws -> Reply {
         var (fields, authorization): ([String: String], String?) = (fields, nil)
         if let secret = provider.clientSecret, !secretInForm {
-            let login: String = [clientID, secret].map { PercentCoding.encode($0, keeping: "") }.joined(separator: ":")
+            let login: String = [clientID, secret].map { $0.urlEncoded() }.joined(separator: ":")
             authorization = "Basic " + Base64.string(Array(login.utf8))
         } else {
             (fields["client_id"], fields["client_secret"]) = (clientID, provider.clientSecret)

@@ -32,7 +32,7 @@ struct SignInTicket: Codable {
     }
 
     static func decrypt(_ text: String, for provider: IdentityProvider, at now: Timestamp) throws(SwarmError) -> Self {
-        let bytes: [UInt8] = Base64.decode(text, allowing: .anyAlphabet) ?? []
+        let bytes: [UInt8] = Base64.decode(lenient: text) ?? []
         let count: Int = AES256GCM.nonceByteCount
         guard bytes.count > count + AES256GCM.tagByteCount, let key = provider.ticketKey,
             let plain = try? AES256GCM.open(bytes[count...], key: key, nonce: Array(bytes[..<count])),

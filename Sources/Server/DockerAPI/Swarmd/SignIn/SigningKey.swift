@@ -11,7 +11,7 @@ struct SigningKey: Sendable {
 
     /// Nil for a key that is weak, or meant for encryption or another algorithm.
     init?(_ fields: JSONValue) {
-        func number(_ name: String) -> [UInt8] { Base64.decode(fields[name]?.text ?? "", allowing: .anyAlphabet) ?? [] }
+        func number(_ name: String) -> [UInt8] { Base64.decode(lenient: fields[name]?.text ?? "") ?? [] }
         let decoded: VerificationKey?
         switch (fields["kty"]?.text, fields["crv"]?.text) {
         case ("RSA", _): (algorithm, decoded) = (.rsa, try? .init(rsaModulus: number("n"), exponent: number("e")))

@@ -16,6 +16,6 @@ package enum WebAddress {
     }
 
     static func form(_ fields: [String: String]) -> String {
-        fields.map { $0.key + "=" + PercentCoding.encode($0.value, keeping: "") }.sorted().joined(separator: "&")
+        fields.map { $0.key + "=" + $0.value.urlEncoded() }.sorted().joined(separator: "&")
     }
 }

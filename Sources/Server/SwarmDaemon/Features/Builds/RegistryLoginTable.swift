@@ -16,9 +16,8 @@ struct RegistryLoginTable: Sendable {
 
     /// As in Docker, a header that cannot be read counts as empty.
     init(header: String?) {
-        var text = (header ?? "").replacing("-", with: "+").replacing("_", with: "/")
-        text += String(repeating: "=", count: -text.utf8.count & 3)
-        let all = Data(base64Encoded: text).flatMap { try? JSONDecoder().decode([String: Login].self, from: $0) }
+        let all = try? JSONDecoder().decode(
+            [String: Login].self, from: Data(Base64.decode(lenient: header ?? "") ?? []))
         for (server, login) in all ?? [:] {
             let host = URLParts(server).authority
             logins[host == "index.docker.io" ? ImageReference.defaultDomain : String(host)] = login
@@ -36,6 +35,6 @@ struct RegistryLoginTable: Sendable {
     }
 
     private static func header(of login: Login) -> String? {
-        try? JSONEncoder().encode(login).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_")
+        try? Base64.urlString(Array(JSONEncoder().encode(login)), padded: true)
     }
 }
