@@ -234,9 +234,12 @@ let lenient: [SwiftSetting] = [
 let checked = lenient + [.enableUpcomingFeature("MemberImportVisibility")]
 /// What is released leaves out a check at each access to a class's fields, which the tests' build makes.
 let unguarded = SwiftSetting.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
-/// What is released carries Swift's library in itself: it runs where no toolchain is, and a tenth faster. A `main`
-/// under which Foundation is used imports all of it, since only that tells the linker which parts there are.
+/// What is released carries Swift's library in itself: it runs where no toolchain is, and a tenth faster.
 let selfContained = SwiftSetting.unsafeFlags(["-static-stdlib"], .when(configuration: .release))
+/// These are the static parts of FoundationEssentials. The rest of Foundation needs ICU, so using it fails to link.
+let selfContainedLink = LinkerSetting.unsafeFlags(
+    ["-static-stdlib", "-l_FoundationCShims", "-l_FoundationCollections", "-lswiftSynchronization"],
+    .when(configuration: .release))
 let strict: [SwiftSetting] = [.strictMemorySafety(), unguarded]
 /// The long tests simulate hundreds of clusters, so what the simulator runs is optimized in their debug build too.
 let quick = SwiftSetting.unsafeFlags(["-O"], .when(configuration: .debug))
@@ -335,8 +338,7 @@ let sourceTargets: [Target] = selected.map { module in
     case .executable, .tool:
         .executableTarget(
             name: module.name, dependencies: dependencies, path: path, swiftSettings: settings + [selfContained],
-            linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
-                + linkedLibraries(module.targets, isStatic: module.name == "swarmctl"))
+            linkerSettings: [selfContainedLink] + linkedLibraries(module.targets, isStatic: module.name == "swarmctl"))
     case .pure, .adapter:
         .target(
             name: module.name, dependencies: dependencies, path: path,

@@ -4,9 +4,11 @@
 package_files() {
   local tree=$1 name
   install -d -m 755 "$tree"{,/DEBIAN,/usr/bin,/lib/systemd/system,/etc/swarmd,/usr/share/doc/swarmd}
-  # The daemon's crash report takes the names of functions from the symbol table.
-  strip --strip-debug -o "$tree/usr/bin/swarmd" "$2/swarmd"
-  strip -o "$tree/usr/bin/swarmctl" "$2/swarmctl"
+  # The daemon's crash report takes the names of functions from the symbol table. Only a debugger reads the rest.
+  nm --no-sort --defined-only "$2/swarmd" | awk 'NF == 3 && $2 ~ /[tTW]/ { print $3 }' >"$tree/functions"
+  objcopy --strip-all --keep-symbols "$tree/functions" --remove-section .swift_ast "$2/swarmd" "$tree/usr/bin/swarmd"
+  rm "$tree/functions"
+  strip --remove-section .swift_ast -o "$tree/usr/bin/swarmctl" "$2/swarmctl"
   for name in swarmd.service swarmd-shutdown.service; do
     sed 's|/usr/local/bin/|/usr/bin/|' "Scripts/$name" >"$tree/lib/systemd/system/$name"
   done

@@ -4,6 +4,7 @@
 # link_for_scenarios DIRECTORY: links swarmd and swarmctl again with Swift's library inside, as a release has it.
 # The scenarios start them thousands of times, and loading that library is a quarter of the client's time.
 # SwiftPM cannot do this in the tests' build, whose -resource-dir names the shared libraries.
+# As in a release, an undefined symbol of ICU or CoreFoundation means that code uses more than FoundationEssentials.
 link_for_scenarios() {
   local program libraries
   mkdir -p "$1"
@@ -12,6 +13,6 @@ link_for_scenarios() {
     mapfile -t libraries < <(grep -F "main=${program}_main" "$cached_tree/.build/debug.yaml" | grep -oP '"\K-[lL][^"]+')
     swiftc -emit-executable -o "$1/$program" "@$cached_products/$program.product/Objects.LinkFileList" \
       -Xlinker "--defsym=main=${program}_main" -static-stdlib -use-ld=lld -Xclang-linker -no-pie "${libraries[@]}" \
-      -l{CoreFoundation,_Foundation{ICU,CShims,Collections},swiftSynchronization} || return
+      -l{_Foundation{CShims,Collections},swiftSynchronization} || return
   done
 }

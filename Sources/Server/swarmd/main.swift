@@ -2,7 +2,7 @@ import CBuildInfo
 import CCrashReport
 import CLinux
 import ContainerdRuntime
-import Foundation  // all of it: see `selfContained` in Package.swift
+import FoundationEssentials
 import Glibc
 import Logging
 import SwarmCore
