@@ -15,9 +15,6 @@ package actor ConnectionCounter {
         case processes([Int])
     }
 
-    /// `SOCK_DIAG_BY_FAMILY`.
-    private static let requestType: Int = 20
-
     private nonisolated let thread: BlockingThread = BlockingThread()
     package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe thread.asUnownedSerialExecutor() }
 
@@ -64,17 +61,13 @@ package actor ConnectionCounter {
     ) throws(SwarmError) -> [TCPSocket] {
         var found: [TCPSocket] = []
         for family in [AF_INET, AF_INET6] {
-            // `struct inet_diag_req_v2`, with an empty socket identifier of 48 bytes.
-            var request: NetlinkPayload = NetlinkPayload()
-            let extensions: Int = states == [.listen] || isUDP ? 0 : 1 << (TCPSocket.infoAttribute - 1)
-            for byte in [Int(family), Int(isUDP ? IPPROTO_UDP : IPPROTO_TCP), extensions, 0] {
-                request.append(UInt8(byte))
+            let request = inet_diag_req_v2(
+                sdiag_family: UInt8(family), sdiag_protocol: UInt8(isUDP ? IPPROTO_UDP : IPPROTO_TCP),
+                idiag_ext: states == [.listen] || isUDP ? 0 : 1 << (INET_DIAG_INFO - 1), pad: 0,
+                idiag_states: states.reduce(0) { $0 | 1 << UInt32($1.rawValue) }, id: inet_diag_sockid())
+            found += try netlink.dump(Int(SOCK_DIAG_BY_FAMILY), NetlinkRequest(request), "list TCP sockets") {
+                TCPSocket(message: $0).flatMap { isWanted($0) ? $0 : nil }
             }
-            request.append(states.reduce(UInt32(0)) { $0 | 1 << UInt32($1.rawValue) })
-            for _ in 0..<6 { request.append(UInt64(0)) }
-            found += try netlink.dump(requestType, request, "list TCP sockets") {
-                TCPSocket(message: $0).map(isWanted) == true
-            }.compactMap { TCPSocket(message: $0) }
         }
         return found
     }

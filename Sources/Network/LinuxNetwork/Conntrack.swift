@@ -140,27 +140,37 @@ actor FlowSweeper {
 }
 
 extension NetlinkSocket {
-    private static func message(_ type: cntl_msg_types) -> Int {
+    /// Which parts of a tuple are compared (kernel: `CTA_FILTER_F_CTA_PROTO_NUM`, not in its public headers).
+    private static let comparesTransport: UInt32 = 1 << 3
+
+    static func message(_ type: cntl_msg_types) -> Int {
         Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(type.rawValue)
     }
 
     /// conntrack -D
     func delete(_ flows: [Flow], ipv6: Flow.StandIn?) throws(SwarmError) {
         for flow in flows {
-            var payload = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
-            payload.put(Int(CTA_TUPLE_REPLY.rawValue) | NetlinkPayload.nested, Array(flow.tuple))
+            let payload = NetlinkRequest.netfilter(family: ipv6 == nil ? AF_INET : AF_INET6)
+            payload.put(CTA_TUPLE_REPLY.rawValue | UInt32(NLA_F_NESTED), Array(flow.tuple))
             let type = Self.message(IPCTNL_MSG_CT_DELETE)
             try request(type, payload, "delete a conntrack entry", ignoring: [NLE_OBJ_NOTFOUND])
         }
     }
 
     func flows(
-        _ transport: TransportProtocol, ipv6: Flow.StandIn? = nil, where isWanted: @escaping (Flow) -> Bool
+        _ transport: TransportProtocol, ipv6: Flow.StandIn? = nil, where isWanted: (Flow) -> Bool
     ) throws(SwarmError) -> [Flow] {
-        let request = NetlinkPayload.flows(of: transport, family: ipv6 == nil ? AF_INET : AF_INET6)
-        return try dump(Self.message(IPCTNL_MSG_CT_GET), request, "list flows") {
-            Flow($0, ipv6: ipv6).map(isWanted) == true
-        }.compactMap { Flow($0, ipv6: ipv6) }
+        let request = NetlinkRequest.netfilter(family: ipv6 == nil ? AF_INET : AF_INET6)
+        request.nest(CTA_TUPLE_ORIG.rawValue) { tuple in
+            tuple.nest(CTA_TUPLE_PROTO.rawValue) { $0.put(CTA_PROTO_NUM.rawValue, transport.number) }
+        }
+        request.nest(CTA_FILTER.rawValue) {
+            $0.put(CTA_FILTER_ORIG_FLAGS.rawValue, Self.comparesTransport).put(
+                CTA_FILTER_REPLY_FLAGS.rawValue, UInt32(0))
+        }
+        return try dump(Self.message(IPCTNL_MSG_CT_GET), request, "list flows") { message in
+            Flow(message, ipv6: ipv6).flatMap { isWanted($0) ? $0 : nil }
+        }
     }
 }
 
@@ -172,89 +182,54 @@ struct Flow {
     /// The answers that are expected (`CTA_TUPLE_REPLY`), which name the flow. The sender's packets would also name
     /// its successor, which may have been led to a task that lives since this one was listed.
     var tuple: ArraySlice<UInt8>
-    private var original: ArraySlice<UInt8>
+    let sent, answered: ConnectionReset.Ends
     /// Of the sender's packets.
     var source, target: IPv4Address
-    var targetPort: UInt16
+    var targetPort: UInt16 { sent.targetPort }
     /// Of the replies, before NAT is undone.
     var answerer, replyTarget: IPv4Address
-    var answererPort: UInt16
+    var answererPort: UInt16 { answered.sourcePort }
     /// TCP only: both sides have finished, or one has reset it.
     var isClosed: Bool
 
     /// Nil for other protocols, such as ICMP.
     var transport: TransportProtocol? {
-        let number = Self.part(CTA_PROTO_NUM.rawValue, of: Self.part(CTA_TUPLE_PROTO.rawValue, of: tuple))?.first
+        let number = tuple.attribute(CTA_TUPLE_PROTO.rawValue)?.attribute(CTA_PROTO_NUM.rawValue)?.first
         return [TransportProtocol.tcp, .udp, .sctp].first { $0.number == number }
     }
-    var sent: ConnectionReset.Ends { Self.ends(of: original) }
-    var answered: ConnectionReset.Ends { Self.ends(of: tuple) }
     var isRedirected: Bool { answerer != target }
     /// On the host: the inner address of a flow that is forwarded to it or masqueraded from it.
     var directAddress: IPv4Address? { isRedirected ? answerer : source != replyTarget ? source : nil }
 
-    init?(_ message: [UInt8], ipv6: StandIn? = nil) {
-        let parts = message.dropFirst(NetlinkPayload.netfilter().bytes.count)
-        guard let original = Self.part(CTA_TUPLE_ORIG.rawValue, of: parts),
-            let reply = Self.part(CTA_TUPLE_REPLY.rawValue, of: parts),
-            let target = Self.address(CTA_IP_V4_DST, in: original, ipv6),
-            let answerer = Self.address(CTA_IP_V4_SRC, in: reply, ipv6),
-            let source = Self.address(CTA_IP_V4_SRC, in: original, ipv6),
-            let replyTarget = Self.address(CTA_IP_V4_DST, in: reply, ipv6)
+    init?(_ message: NetlinkBytes, ipv6: StandIn? = nil) {
+        func address(_ bytes: [UInt8]) -> IPv4Address? {
+            if let ipv6 { IPv6Address(bytes: bytes).map(ipv6) } else { NetlinkSocket.ipv4(bytes) }
+        }
+        let parts = message.attributes(after: nfgenmsg.self)
+        guard let original = parts.attribute(CTA_TUPLE_ORIG.rawValue),
+            let reply = parts.attribute(CTA_TUPLE_REPLY.rawValue)
         else { return nil }
-        (tuple, self.original) = (reply, original)
+        tuple = reply
+        sent = Self.ends(of: original)
+        answered = Self.ends(of: reply)
+        guard let source = address(sent.source), let target = address(sent.target),
+            let answerer = address(answered.source), let replyTarget = address(answered.target)
+        else { return nil }
         (self.source, self.target, self.answerer, self.replyTarget) = (source, target, answerer, replyTarget)
-        targetPort = Self.port(CTA_PROTO_DST_PORT, in: original)
-        answererPort = Self.port(CTA_PROTO_SRC_PORT, in: reply)
-        let tcp = Self.part(CTA_PROTOINFO_TCP.rawValue, of: Self.part(CTA_PROTOINFO.rawValue, of: parts))
+        let tcp = parts.attribute(CTA_PROTOINFO.rawValue)?.attribute(CTA_PROTOINFO_TCP.rawValue)
         // TCP_CONNTRACK_TIME_WAIT and TCP_CONNTRACK_CLOSE.
-        isClosed = [7, 8].contains(Self.part(CTA_PROTOINFO_TCP_STATE.rawValue, of: tcp)?.first ?? 0)
+        isClosed = [7, 8].contains(tcp?.attribute(CTA_PROTOINFO_TCP_STATE.rawValue)?.first ?? 0)
     }
 
-    private static func ends(of tuple: ArraySlice<UInt8>) -> ConnectionReset.Ends {
-        let addresses = part(CTA_TUPLE_IP.rawValue, of: tuple)
+    private static func ends(of tuple: NetlinkBytes) -> ConnectionReset.Ends {
+        let addresses = tuple.attribute(CTA_TUPLE_IP.rawValue)
+        let ports = tuple.attribute(CTA_TUPLE_PROTO.rawValue)
         func bytes(_ ipv4: ctattr_ip, _ ipv6: ctattr_ip) -> [UInt8] {
-            Array(part(ipv4.rawValue, of: addresses) ?? part(ipv6.rawValue, of: addresses) ?? [])
+            Array(addresses?.attribute(ipv4.rawValue) ?? addresses?.attribute(ipv6.rawValue) ?? [])
         }
+        func port(_ type: ctattr_l4proto) -> UInt16 { UInt16(bigEndian: ports?.attribute(type.rawValue)?.load() ?? 0) }
         return ConnectionReset.Ends(
-            source: bytes(CTA_IP_V4_SRC, CTA_IP_V6_SRC), sourcePort: port(CTA_PROTO_SRC_PORT, in: tuple),
-            target: bytes(CTA_IP_V4_DST, CTA_IP_V6_DST), targetPort: port(CTA_PROTO_DST_PORT, in: tuple))
-    }
-
-    private static func port(_ type: ctattr_l4proto, in tuple: ArraySlice<UInt8>) -> UInt16 {
-        let bytes = part(type.rawValue, of: part(CTA_TUPLE_PROTO.rawValue, of: tuple))
-        return UInt16(truncatingIfNeeded: bytes?.bigEndianInteger ?? 0)
-    }
-
-    private static func part(_ type: UInt32, of bytes: ArraySlice<UInt8>?) -> ArraySlice<UInt8>? {
-        bytes.flatMap { NetlinkAttribute.list($0).first { $0.type == type }?.value }
-    }
-
-    private static func address(_ type: ctattr_ip, in tuple: ArraySlice<UInt8>, _ ipv6: StandIn?) -> IPv4Address? {
-        let addresses = part(CTA_TUPLE_IP.rawValue, of: tuple)
-        guard let ipv6 else { return part(type.rawValue, of: addresses).flatMap { NetlinkSocket.ipv4(Array($0)) } }
-        let counterpart = type == CTA_IP_V4_SRC ? CTA_IP_V6_SRC : CTA_IP_V6_DST
-        return part(counterpart.rawValue, of: addresses).flatMap { IPv6Address(bytes: $0) }.map(ipv6)
-    }
-}
-
-extension NetlinkPayload {
-    /// `NLA_F_NESTED`: unlike older parts of netlink, this one insists on it.
-    fileprivate static let nested = 1 << 15
-    /// Which parts of a tuple are compared (kernel: `CTA_FILTER_F_CTA_PROTO_NUM`, not in its public headers).
-    private static let comparesTransport: UInt32 = 1 << 3
-
-    /// Asks for the flows of one family and protocol alone.
-    fileprivate static func flows(of transport: TransportProtocol, family: Int32) -> NetlinkPayload {
-        let number = transport.number
-        var payload = netfilter(family: UInt8(family))
-        payload.nest(Int(CTA_TUPLE_ORIG.rawValue) | nested) { tuple in
-            tuple.nest(Int(CTA_TUPLE_PROTO.rawValue) | nested) { $0.put(Int(CTA_PROTO_NUM.rawValue), number) }
-        }
-        payload.nest(Int(CTA_FILTER.rawValue) | nested) { filter in
-            filter.put(Int(CTA_FILTER_ORIG_FLAGS.rawValue), comparesTransport)
-            filter.put(Int(CTA_FILTER_REPLY_FLAGS.rawValue), UInt32(0))
-        }
-        return payload
+            source: bytes(CTA_IP_V4_SRC, CTA_IP_V6_SRC), sourcePort: port(CTA_PROTO_SRC_PORT),
+            target: bytes(CTA_IP_V4_DST, CTA_IP_V6_DST), targetPort: port(CTA_PROTO_DST_PORT))
     }
 }

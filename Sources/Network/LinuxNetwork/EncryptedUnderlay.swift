@@ -66,25 +66,14 @@ package final class EncryptedUnderlay {
 
     /// The kernel keeps the device's socket in the namespace from which it was created.
     package func createKernelDevice(_ name: String) throws(SwarmError) {
-        var payload = NetlinkPayload.link()
-        payload.put(IFLA_IFNAME, name)
-        payload.nest(IFLA_LINKINFO) { $0.put(IFLA_INFO_KIND, "wireguard") }
-        try sendFromHost(payload, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), "create a WireGuard device")
+        let link = NetlinkRequest.link().put(IFLA_IFNAME, name).put(namespace: path)
+        try NetlinkSocket().createLink(link, kind: "wireguard", "create a WireGuard device")
     }
 
     /// Takes over a TUN device that `wireguard-go` created on the host.
     package func moveIn(_ name: String) throws(SwarmError) {
-        let payload = NetlinkPayload.link(index: try NetlinkSocket().index(of: name))
-        try sendFromHost(payload, flags: 0, "move \(name) into \(path)")
-    }
-
-    private func sendFromHost(_ link: NetlinkPayload, flags: Int32, _ action: String) throws(SwarmError) {
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw systemError("open network namespace \(path)") }
-        defer { close(descriptor) }
-        var payload = link
-        payload.put(IFLA_NET_NS_FD, UInt32(descriptor))
-        try NetlinkSocket().request(RTM_NEWLINK, flags: flags, payload, action)
+        let host = try NetlinkSocket()
+        try host.request(RTM_NEWLINK, .link(host.index(of: name)).put(namespace: path), "move \(name) into \(path)")
     }
 
     package func removeDevice(_ name: String) throws(SwarmError) { try netlink.deleteLink(name) }

@@ -3,51 +3,6 @@ import Glibc
 import HostSystem
 import SwarmCore
 
-/// One netlink message: the fields of its header that matter here, and what follows the header.
-struct NetlinkMessage {
-    static let headerLength: Int = 16
-
-    var type: Int
-    /// The netlink port of the socket that caused it; 0 if the kernel does not say.
-    var sender: UInt32
-    var body: ArraySlice<UInt8>
-
-    static func list(_ bytes: ArraySlice<UInt8>) -> [NetlinkMessage] {
-        var rest: ArraySlice<UInt8> = bytes
-        var messages: [NetlinkMessage] = []
-        while case let length = Int(rest.hostInteger(at: 0)), length >= headerLength, length <= rest.count {
-            messages.append(
-                NetlinkMessage(
-                    type: Int(rest.hostInteger(at: 4, length: 2)), sender: rest.hostInteger(at: 12),
-                    body: rest.prefix(length).dropFirst(headerLength)))
-            rest = rest.dropFirst((length + 3) & ~3)
-        }
-        return messages
-    }
-}
-
-extension ArraySlice<UInt8> {
-    /// A little-endian number. Bytes beyond the end count as zero.
-    func hostInteger(at offset: Int, length: Int = 4) -> UInt32 {
-        dropFirst(offset).prefix(length).reversed().reduce(0) { $0 << 8 | UInt32($1) }
-    }
-
-    var bigEndianInteger: UInt64 { reduce(0) { $0 << 8 | UInt64($1) } }
-    var cString: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
-
-    /// The value of the first netlink attribute of that type.
-    func attribute(_ type: some BinaryInteger) -> ArraySlice<UInt8>? {
-        NetlinkAttribute.list(self).first { $0.type == type }?.value
-    }
-}
-
-func bindNetlink(_ descriptor: Int32, port: UInt32, groups: UInt32) -> Bool {
-    let address = sockaddr_nl(nl_family: sa_family_t(AF_NETLINK), nl_pad: 0, nl_pid: port, nl_groups: groups)
-    return unsafe withUnsafeBytes(of: address) { raw in
-        unsafe bind(descriptor, raw.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t(raw.count)) == 0
-    }
-}
-
 /// Receives the kernel's notifications in the network namespace of the thread that opened it.
 final class EventSocket: Sendable {
     enum Subject: Sendable {
@@ -61,17 +16,20 @@ final class EventSocket: Sendable {
     private static let readsMax: Int = 4096
     private static let bufferSize: Int = 32_768
 
-    let descriptor: Int32
+    private let socket: NetlinkSocket
     let subject: Subject
     /// Nil for the host.
     let networkID: String?
 
+    var descriptor: Int32 { socket.descriptor }
+
     init(_ subject: Subject, networkID: String?, isForAddressesOnly: Bool = false) throws(SwarmError) {
         (self.subject, self.networkID) = (subject, networkID)
-        let type = Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
-        let descriptor: Int32 = socket(AF_NETLINK, type, subject == .links ? NETLINK_ROUTE : NETLINK_NETFILTER)
-        guard descriptor >= 0 else { throw systemError("open a socket for network events") }
-        self.descriptor = descriptor
+        socket = try NetlinkSocket(subject == .links ? NETLINK_ROUTE : NETLINK_NETFILTER)
+        unsafe nl_socket_disable_seq_check(socket.handle)
+        // With a fixed size, libnl does not peek at each datagram first.
+        unsafe nl_socket_set_msg_buf_size(socket.handle, Self.bufferSize)
+        try socket.check(unsafe nl_socket_set_nonblocking(socket.handle), "open a socket for network events")
         // An overflow costs a comparison of the whole network, and a dozen starts would fill the default buffer.
         var room: Int32 = 2 << 20
         _ = unsafe setsockopt(descriptor, SOL_SOCKET, SO_RCVBUFFORCE, &room, socklen_t(MemoryLayout<Int32>.size))
@@ -81,12 +39,12 @@ final class EventSocket: Sendable {
         ]
         let wanted: [rtnetlink_groups] = isForAddressesOnly ? [RTNLGRP_IPV4_IFADDR] : links
         let groups: [UInt32] = subject == .links ? wanted.map(\.rawValue) : [NFNLGRP_NFTABLES.rawValue]
-        guard subject == .links || ignoreOwnRules(),
-            bindNetlink(descriptor, port: 0, groups: groups.reduce(0) { $0 | 1 << ($1 - 1) })
-        else { throw systemError("subscribe to network events") }
+        guard subject == .links || ignoreOwnRules() else { throw systemError("subscribe to network events") }
+        for group in groups {
+            try socket.check(
+                unsafe nl_socket_add_membership(socket.handle, Int32(group)), "subscribe to network events")
+        }
     }
-
-    deinit { close(descriptor) }
 
     /// Filters in the kernel, because a large table of our own would overflow the socket.
     private func ignoreOwnRules() -> Bool {
@@ -107,18 +65,12 @@ final class EventSocket: Sendable {
 
     /// Passes every waiting message to `handle`.
     /// - Returns: false if the kernel had to drop messages.
-    func drain(_ handle: (NetlinkMessage) -> Void) -> Bool {
-        var buffer: [UInt8] = [UInt8](repeating: 0, count: Self.bufferSize)
+    func drain(_ handle: (NetlinkSocket.Message) -> Void) -> Bool {
         var isComplete: Bool = true
         for _ in 0..<Self.readsMax {
-            let count: Int = unsafe recv(descriptor, &buffer, Self.bufferSize, 0)
-            if count > 0 {
-                for message in NetlinkMessage.list(buffer.prefix(count)) { handle(message) }
-            } else if count < 0 && errno == ENOBUFS {
-                isComplete = false
-            } else {
-                break
-            }
+            let status = socket.receive(handle)
+            // libnl reports ENOBUFS as a lack of memory.
+            if status == -NLE_NOMEM || status == -NLE_MSG_TRUNC { isComplete = false } else if status < 0 { break }
         }
         return isComplete
     }

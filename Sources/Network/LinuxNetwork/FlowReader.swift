@@ -40,20 +40,16 @@ package actor FlowReader {
     }
 
     private static func list(_ socket: NetlinkSocket, ipv6: Flow.StandIn?) throws(SwarmError) -> [Connection] {
-        let type = Int(NFNL_SUBSYS_CTNETLINK) << 8 | Int(IPCTNL_MSG_CT_GET.rawValue)
-        let request = NetlinkPayload.netfilter(family: UInt8(ipv6 == nil ? AF_INET : AF_INET6))
-        var (connections, count): ([Connection], Int) = ([], 0)
-        _ = try socket.dump(type, request, "list connections") { message in
+        let request = NetlinkRequest.netfilter(family: ipv6 == nil ? AF_INET : AF_INET6)
+        var count = 0
+        return try socket.dump(NetlinkSocket.message(IPCTNL_MSG_CT_GET), request, "list connections") { message in
             count += 1
             guard count <= maximumConnections, let flow = Flow(message, ipv6: ipv6), let transport = flow.transport
-            else { return false }
-            connections.append(
-                Connection(
-                    transport: transport, client: flow.source, target: flow.target, server: flow.answerer,
-                    serverPort: flow.answererPort, isClosed: flow.isClosed))
-            return false
+            else { return nil }
+            return Connection(
+                transport: transport, client: flow.source, target: flow.target, server: flow.answerer,
+                serverPort: flow.answererPort, isClosed: flow.isClosed)
         }
-        return connections
     }
 }
 

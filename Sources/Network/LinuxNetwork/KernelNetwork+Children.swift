@@ -82,39 +82,22 @@ extension NetlinkSocket {
     func createChild(
         _ name: String, of parent: Int32, _ mode: DesiredParent.Mode, mac: MACAddress, namespace: String
     ) throws(SwarmError) {
-        let descriptor = unsafe open(namespace, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw systemError("open network namespace \(namespace)") }
-        defer { close(descriptor) }
-        var payload = NetlinkPayload.link()
-        payload.put(IFLA_IFNAME, name)
-        payload.put(IFLA_LINK, UInt32(parent))
-        payload.put(IFLA_ADDRESS, mac.bytes)
-        payload.put(IFLA_NET_NS_FD, UInt32(descriptor))
-        payload.nest(IFLA_LINKINFO) { info in
-            info.put(IFLA_INFO_KIND, DesiredParent.driver)
-            info.nest(IFLA_INFO_DATA) { $0.put(Int(IFLA_MACVLAN_MODE), mode.rawValue) }
+        let link = NetlinkRequest.link().put(IFLA_IFNAME, name).put(IFLA_LINK, parent).put(IFLA_ADDRESS, mac.bytes)
+            .put(namespace: namespace)
+        try createLink(link, kind: DesiredParent.driver, "create a macvlan link on link \(parent)") {
+            $0.put(IFLA_MACVLAN_MODE, mode.rawValue)
         }
-        try request(
-            RTM_NEWLINK, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), payload, "create a macvlan link on link \(parent)")
     }
 
     func createVLAN(_ name: String, _ number: UInt16, on carrier: Int32) throws(SwarmError) {
         // ip link add link eth0 name eth0.50 up type vlan id 50
-        var payload = NetlinkPayload.link(flags: UInt32(IFF_UP), change: UInt32(IFF_UP))
-        payload.put(IFLA_IFNAME, name)
-        payload.put(IFLA_LINK, UInt32(carrier))
-        payload.nest(IFLA_LINKINFO) { info in
-            info.put(IFLA_INFO_KIND, "vlan")
-            info.nest(IFLA_INFO_DATA) { $0.put(Int(IFLA_VLAN_ID), number) }
-        }
-        try request(RTM_NEWLINK, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), payload, "create \(name), the link of a VLAN")
+        let link = NetlinkRequest.link(isUp: true).put(IFLA_IFNAME, name).put(IFLA_LINK, carrier)
+        try createLink(link, kind: "vlan", "create \(name), the link of a VLAN") { $0.put(IFLA_VLAN_ID, number) }
     }
 
     /// Only while it is down.
     func rename(_ index: Int32, to name: String, alias: String) throws(SwarmError) {
-        var payload = NetlinkPayload.link(index: index)
-        payload.put(IFLA_IFNAME, name)
-        payload.put(IFLA_IFALIAS, Array(alias.utf8))
-        try request(RTM_NEWLINK, payload, "name link \(index) \(name)")
+        let link = NetlinkRequest.link(index).put(IFLA_IFNAME, name).put(IFLA_IFALIAS, Array(alias.utf8))
+        try request(RTM_NEWLINK, link, "name link \(index) \(name)")
     }
 }

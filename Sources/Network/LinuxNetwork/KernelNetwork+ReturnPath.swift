@@ -51,13 +51,10 @@ extension NetlinkSocket {
     /// own, too (its priority), so that there is one at most; nil leaves none.
     func setRule(_ table: UInt8, from source: IPv4Address?) throws(SwarmError) {
         // ip rule del priority 217; ip rule add from ADDRESS table 217 priority 217
-        var old = NetlinkPayload.rule(sourceLength: 0, table: table)
-        old.put(Int(FRA_PRIORITY), UInt32(table))
+        let old = NetlinkRequest.rule(UInt32(table), table: table)
         try request(RTM_DELRULE, old, "remove routing rule \(table)", ignoring: [NLE_OBJ_NOTFOUND])
         guard let source else { return }
-        var new = NetlinkPayload.rule(sourceLength: 32, table: table)
-        new.put(Int(FRA_PRIORITY), UInt32(table))
-        new.put(Int(FRA_SRC), source)
+        let new = NetlinkRequest.rule(UInt32(table), from: source, table: table)
         try request(
             RTM_NEWRULE, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), new, "add a routing rule for source \(source)")
     }

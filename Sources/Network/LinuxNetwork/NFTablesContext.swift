@@ -77,7 +77,11 @@ package final class NFTablesContext: Sendable {
         unsafe nft_ctx_buffer_output(context)
         for _ in 0..<bindAttempts {
             let port = portPrefix | UInt32(nextPort.wrappingAdd(1, ordering: .relaxed).newValue)
-            if bindNetlink(descriptor, port: port, groups: 0) { break }
+            let address = sockaddr_nl(nl_family: sa_family_t(AF_NETLINK), nl_pad: 0, nl_pid: port, nl_groups: 0)
+            let status = unsafe withUnsafeBytes(of: address) {
+                unsafe bind(descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))
+            }
+            if status == 0 { break }
         }
         channel.answer(nil)
         while true {

@@ -30,129 +30,92 @@ extension NetlinkSocket {
     func createTunnel(
         _ name: String, vni: UInt32, _ tunnel: ObservedTunnel, mtu: Int, namespace: String
     ) throws(SwarmError) {
-        let descriptor = unsafe open(namespace, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw systemError("open network namespace \(namespace)") }
-        defer { close(descriptor) }
-        var payload = NetlinkPayload.link()
-        payload.put(IFLA_IFNAME, name)
-        payload.put(IFLA_MTU, UInt32(mtu))
-        payload.put(IFLA_NET_NS_FD, UInt32(descriptor))
-        payload.nest(IFLA_LINKINFO) { info in
-            info.put(IFLA_INFO_KIND, "vxlan")
-            info.nest(IFLA_INFO_DATA) { data in
-                data.put(Int(IFLA_VXLAN_ID), vni)
-                if let address = tunnel.address { data.put(Int(IFLA_VXLAN_LOCAL), address) }
-                data.put(Int(IFLA_VXLAN_PORT), tunnel.port.bigEndian)
-                // Nothing is learned from frames, and ARP is answered from the neighbour table.
-                data.put(Int(IFLA_VXLAN_LEARNING), UInt8(0))
-                data.put(Int(IFLA_VXLAN_PROXY), UInt8(1))
-                data.put(Int(IFLA_VXLAN_UDP_CSUM), UInt8(0))
-            }
+        let link = NetlinkRequest.link().put(IFLA_IFNAME, name).put(IFLA_MTU, UInt32(mtu)).put(namespace: namespace)
+        try createLink(link, kind: "vxlan", "create a VXLAN device with identifier \(vni) on UDP port \(tunnel.port)") {
+            $0.put(IFLA_VXLAN_ID, vni).put(IFLA_VXLAN_LOCAL, tunnel.address?.bytes)
+                .put(IFLA_VXLAN_PORT, tunnel.port.bigEndian)
+            // Nothing is learned from frames, and ARP is answered from the neighbour table.
+            $0.put(IFLA_VXLAN_LEARNING, UInt8(0)).put(IFLA_VXLAN_PROXY, UInt8(1)).put(IFLA_VXLAN_UDP_CSUM, UInt8(0))
         }
-        try request(
-            RTM_NEWLINK, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), payload,
-            "create a VXLAN device with identifier \(vni) on UDP port \(tunnel.port)")
     }
 
     func setMTU(_ index: Int32, _ mtu: Int) throws(SwarmError) {
-        var payload = NetlinkPayload.link(index: index)
-        payload.put(IFLA_MTU, UInt32(mtu))
-        try request(RTM_NEWLINK, payload, "set the packet size of link \(index) to \(mtu)")
+        let link = NetlinkRequest.link(index).put(IFLA_MTU, UInt32(mtu))
+        try request(RTM_NEWLINK, link, "set the packet size of link \(index) to \(mtu)")
     }
 
     // MARK: - Entries
 
     /// - Parameter index: the VXLAN device, a port of the bridge. Removing what is gone succeeds.
     func change(_ entry: ForwardingChange, _ index: Int32) throws(SwarmError) {
-        let bridge = UInt8(AF_BRIDGE)
-        let inet = UInt8(AF_INET)
+        func forwarding(_ mac: MACAddress, state: Int32 = 0, _ flags: Int32) -> NetlinkRequest {
+            .neighbour(AF_BRIDGE, index, state: state, flags: flags).put(NDA_LLADDR, mac.bytes)
+        }
         switch entry {
         case .setTunnel(let mac, let node), .setPublicTunnel(let mac, let node):
             // bridge fdb replace MAC dev vx0 dst NODE self permanent
-            var payload = NetlinkPayload.neighbour(bridge, index, NUD_PERMANENT | NUD_NOARP, NTF_SELF)
-            payload.put(Int(NDA_LLADDR), mac.bytes)
-            payload.put(Int(NDA_DST), node)
+            let payload = forwarding(mac, state: NUD_PERMANENT | NUD_NOARP, NTF_SELF).put(NDA_DST, node.bytes)
             try setEntry(payload, "add a VXLAN forwarding entry for \(mac) to \(node)")
         case .setBridged(let mac), .setPublicBridged(let mac):
             // bridge fdb replace MAC dev vx0 master static
-            var payload = NetlinkPayload.neighbour(bridge, index, NUD_NOARP, NTF_MASTER)
-            payload.put(Int(NDA_LLADDR), mac.bytes)
-            try setEntry(payload, "add a bridge forwarding entry for \(mac)")
-        case .setNeighbour(let address, let mac):
-            // ip neigh replace ADDRESS lladdr MAC dev vx0 nud permanent
-            var payload = NetlinkPayload.neighbour(inet, index, NUD_PERMANENT, 0)
-            payload.put(Int(NDA_DST), address)
-            payload.put(Int(NDA_LLADDR), mac.bytes)
-            try setEntry(payload, "add neighbour \(address)")
-        case .removeNeighbour(let address):
-            var payload = NetlinkPayload.neighbour(inet, index, 0, 0)
-            payload.put(Int(NDA_DST), address)
-            try removeEntry(payload, "remove neighbour \(address)")
+            try setEntry(forwarding(mac, state: NUD_NOARP, NTF_MASTER), "add a bridge forwarding entry for \(mac)")
+        case .setNeighbour(let address, let mac): try setNeighbour(AF_INET, address, address.bytes, index, to: mac)
+        case .removeNeighbour(let address): try setNeighbour(AF_INET, address, address.bytes, index, to: nil)
         case .removeBridged(let mac), .removePublicBridged(let mac):
-            var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_MASTER)
-            payload.put(Int(NDA_LLADDR), mac.bytes)
-            try removeEntry(payload, "remove the bridge forwarding entry for \(mac)")
+            try removeEntry(forwarding(mac, NTF_MASTER), "remove the bridge forwarding entry for \(mac)")
         case .removeTunnel(let mac), .removePublicTunnel(let mac):
-            var payload = NetlinkPayload.neighbour(bridge, index, 0, NTF_SELF)
-            payload.put(Int(NDA_LLADDR), mac.bytes)
-            try removeEntry(payload, "remove the VXLAN forwarding entry for \(mac)")
+            try removeEntry(forwarding(mac, NTF_SELF), "remove the VXLAN forwarding entry for \(mac)")
         }
     }
 
-    private func setEntry(_ payload: NetlinkPayload, _ action: @autoclosure () -> String) throws(SwarmError) {
+    /// `ip neigh replace ADDRESS lladdr MAC dev LINK nud permanent`. Nil removes the entry.
+    func setNeighbour(
+        _ family: Int32, _ address: some CustomStringConvertible, _ bytes: [UInt8], _ index: Int32, to mac: MACAddress?
+    ) throws(SwarmError) {
+        let payload = NetlinkRequest.neighbour(family, index, state: mac == nil ? 0 : NUD_PERMANENT).put(NDA_DST, bytes)
+        guard let mac else { return try removeEntry(payload, "remove neighbour \(address)") }
+        try setEntry(payload.put(NDA_LLADDR, mac.bytes), "add neighbour \(address)")
+    }
+
+    private func setEntry(_ payload: NetlinkRequest, _ action: @autoclosure () -> String) throws(SwarmError) {
         try request(RTM_NEWNEIGH, flags: Int32(NLM_F_CREATE | NLM_F_REPLACE), payload, action())
     }
 
-    private func removeEntry(_ payload: NetlinkPayload, _ action: @autoclosure () -> String) throws(SwarmError) {
+    private func removeEntry(_ payload: NetlinkRequest, _ action: @autoclosure () -> String) throws(SwarmError) {
         try request(RTM_DELNEIGH, payload, action(), ignoring: [NLE_OBJ_NOTFOUND, NLE_NODEV])
     }
 
     /// All entries that point to the VXLAN device `index` or are held by it.
     func forwarding(_ index: Int32) throws(SwarmError) -> ForwardingTable {
         var table = ForwardingTable()
-        for entry in try neighbours(AF_BRIDGE) where entry.index == index {
-            guard let mac = entry.mac else { continue }
-            if Int32(entry.flags) & NTF_SELF != 0 {
-                if let node = entry.destination { table.tunnels[mac] = node }
-            } else if Int32(entry.state) & NUD_NOARP != 0 {
+        for (header, destination, mac) in try neighbours(AF_BRIDGE) where header.ndm_ifindex == index {
+            if Int32(header.ndm_flags) & NTF_SELF != 0 {
+                if let node = Self.ipv4(destination) { table.tunnels[mac] = node }
+            } else if Int32(header.ndm_state) & NUD_NOARP != 0 {
                 // What the bridge has learned by itself, or holds as its own, is none of ours.
                 table.bridged.insert(mac)
             }
         }
-        for entry in try neighbours(AF_INET) where entry.index == index && Int32(entry.state) & NUD_PERMANENT != 0 {
-            if let address = entry.destination, let mac = entry.mac { table.neighbours[address] = mac }
+        for (header, destination, mac) in try neighbours(AF_INET) where header.ndm_ifindex == index {
+            if header.isPermanent, let address = Self.ipv4(destination) { table.neighbours[address] = mac }
         }
         return table
     }
 
-    /// `struct ndmsg` and the attributes that we use.
-    struct Neighbour: Sendable {
-        var index: Int32
-        var state: UInt16
-        var flags: UInt8
-        var destination: IPv4Address?
-        var mac: MACAddress?
-    }
-
     /// Not by libnl's cache, which takes entries of a bridge and of its ports for the same object.
-    private func neighbours(_ family: Int32) throws(SwarmError) -> [Neighbour] {
+    func neighbours(_ family: Int32) throws(SwarmError) -> [(ndmsg, destination: NetlinkBytes, MACAddress)] {
         // For a bridge the kernel expects a link's header.
-        let isBridge = family == AF_BRIDGE
-        let payload: NetlinkPayload = isBridge ? .link(family: UInt8(family)) : .neighbour(UInt8(family), 0, 0, 0)
-        return try dump(RTM_GETNEIGH, payload, "list forwarding entries").compactMap(Neighbour.init)
+        let payload: NetlinkRequest = family == AF_BRIDGE ? .link(family: family) : .neighbour(family)
+        return try dump(RTM_GETNEIGH, payload, "list neighbours and forwarding entries") { message in
+            let attributes = message.attributes(after: ndmsg.self)
+            guard let header = message.load(ndmsg.self),
+                let mac = attributes.attribute(NDA_LLADDR).flatMap({ MACAddress($0) })
+            else { return nil }
+            return (header, attributes.attribute(NDA_DST) ?? [], mac)
+        }
     }
 }
 
-extension NetlinkSocket.Neighbour {
-    private static let headerLength = 12
-
-    fileprivate init?(_ message: [UInt8]) {
-        guard message.count >= Self.headerLength else { return nil }
-        index = message[4..<8].reversed().reduce(0) { $0 << 8 | Int32($1) }
-        (state, flags) = (UInt16(message[9]) << 8 | UInt16(message[8]), message[10])
-        for attribute in NetlinkAttribute.list(message.dropFirst(Self.headerLength)) {
-            if attribute.type == Int(NDA_DST) { destination = NetlinkSocket.ipv4(Array(attribute.value)) }
-            if attribute.type == Int(NDA_LLADDR) { mac = MACAddress(attribute.value) }
-        }
-    }
+extension ndmsg {
+    var isPermanent: Bool { Int32(ndm_state) & NUD_PERMANENT != 0 }
 }

@@ -28,14 +28,10 @@ import SwarmCore
 
     /// Sends one request and waits for its acknowledgement.
     func request(
-        _ type: Int, flags: Int32 = 0, _ payload: NetlinkPayload, _ action: @autoclosure () -> String,
+        _ type: Int, flags: Int32 = 0, _ request: NetlinkRequest, _ action: @autoclosure () -> String,
         ignoring harmless: [Int32] = []
     ) throws(SwarmError) {
-        var bytes = payload.bytes
-        let count = bytes.count
-        var status = unsafe bytes.withUnsafeMutableBytes { buffer in
-            unsafe nl_send_simple(handle, Int32(type), flags, buffer.baseAddress, count)
-        }
+        var status = unsafe try request.withMessage(type, flags: flags) { unsafe nl_send_auto(handle, $0) }
         if status >= 0 { status = unsafe nl_wait_for_ack(handle) }
         guard status < 0, !harmless.contains(-status) else { return }
         let code: SwarmError.Code = -status == Int32(NLE_EXIST) ? .conflict : .unavailable
@@ -45,53 +41,40 @@ import SwarmCore
     /// A dump that another change interrupted is repeated so often.
     private static let dumpsMax = 8
 
-    /// - Parameter isWanted: asked as messages come, so that a long list is never held whole.
-    /// - Returns: what the kernel lists, each message without its header.
-    func dump(
-        _ type: Int, _ payload: NetlinkPayload, _ action: @autoclosure () -> String,
-        where isWanted: @escaping ([UInt8]) -> Bool = { _ in true }
-    ) throws(SwarmError) -> [[UInt8]] {
+    /// - Parameter read: gets each message's body as it comes, so that a long list is never held whole. Nil skips it.
+    func dump<Value>(
+        _ type: Int, _ request: NetlinkRequest, _ action: @autoclosure () -> String, _ read: (NetlinkBytes) -> Value?
+    ) throws(SwarmError) -> [Value] {
         for _ in 0..<Self.dumpsMax {
-            let collected = Collected(isWanted)
-            let status = unsafe dump(type, payload, collected)
+            var values: [Value] = []
+            var status = unsafe try request.withMessage(type, flags: NLM_F_DUMP) { unsafe nl_send_auto(handle, $0) }
+            if status >= 0 { status = receive { if let value = read($0.body) { values.append(value) } } }
             if status == -NLE_DUMP_INTR { continue }
-            guard status >= 0 else { throw SwarmError(.unavailable, "cannot \(action()): \(Self.reason(status))") }
-            return collected.messages
+            try check(status, action())
+            return values
         }
         throw SwarmError(.unavailable, "cannot \(action()): they keep changing")
     }
 
-    private final class Collected {
-        private let isWanted: ([UInt8]) -> Bool
-        private(set) var messages: [[UInt8]] = []
+    typealias Message = (header: nlmsghdr, body: NetlinkBytes)
 
-        init(_ isWanted: @escaping ([UInt8]) -> Bool) { self.isWanted = isWanted }
-
-        func offer(_ message: [UInt8]) { if isWanted(message) { messages.append(message) } }
+    /// Reads one datagram, or all parts of a dump, and returns libnl's status.
+    func receive(_ handler: (Message) -> Void) -> Int32 {
+        withoutActuallyEscaping(handler) { handler in
+            var handler = handler
+            return unsafe withUnsafeMutablePointer(to: &handler) { pointer in
+                unsafe nl_socket_modify_cb(handle, NL_CB_VALID, NL_CB_CUSTOM, Self.deliver, pointer)
+                defer { unsafe nl_socket_modify_cb(handle, NL_CB_VALID, NL_CB_DEFAULT, nil, nil) }
+                return unsafe nl_recvmsgs_default(handle)
+            }
+        }
     }
 
-    @unsafe private func dump(_ type: Int, _ payload: NetlinkPayload, _ collected: Collected) -> Int32 {
-        var bytes = payload.bytes
-        let count = bytes.count
-        let sent = unsafe bytes.withUnsafeMutableBytes { buffer in
-            unsafe nl_send_simple(handle, Int32(type), Int32(NLM_F_DUMP), buffer.baseAddress, count)
-        }
-        guard sent >= 0, let callbacks = unsafe nl_cb_alloc(NL_CB_DEFAULT) else { return min(sent, -NLE_NOMEM) }
-        defer { unsafe nl_cb_put(callbacks) }
-        let argument = unsafe Unmanaged.passUnretained(collected).toOpaque()
-        _ = unsafe nl_cb_set(
-            callbacks, NL_CB_VALID, NL_CB_CUSTOM,
-            { message, argument in
-                guard let message = unsafe message, let argument = unsafe argument,
-                    let header = unsafe nlmsg_hdr(message)
-                else { return Int32(NL_SKIP.rawValue) }
-                let length = Int(unsafe nlmsg_datalen(header))
-                let raw = unsafe UnsafeRawBufferPointer(start: nlmsg_data(header), count: max(0, length))
-                let collected = unsafe Unmanaged<Collected>.fromOpaque(argument).takeUnretainedValue()
-                collected.offer(unsafe Array(raw))
-                return Int32(NL_OK.rawValue)
-            }, argument)
-        return withExtendedLifetime(collected) { unsafe nl_recvmsgs(handle, callbacks) }
+    @unsafe private static let deliver: nl_recvmsg_msg_cb_t = { message, handler in
+        guard let header = unsafe nlmsg_hdr(message) else { return Int32(NL_SKIP.rawValue) }
+        let body = unsafe UnsafeRawBufferPointer(start: nlmsg_data(header), count: Int(nlmsg_datalen(header)))
+        unsafe handler?.load(as: ((Message) -> Void).self)((header.pointee, NetlinkBytes(body)))
+        return Int32(NL_OK.rawValue)
     }
 
     static func reason(_ status: Int32) -> String {
@@ -182,9 +165,9 @@ import SwarmCore
         return unsafe rtnl_link_get_ifindex(link)
     }
 
-    private func check(_ status: Int32, _ action: String) throws(SwarmError) {
+    func check(_ status: Int32, _ action: @autoclosure () -> String) throws(SwarmError) {
         guard status < 0 else { return }
-        throw SwarmError(.unavailable, "cannot \(action): \(Self.reason(status))")
+        throw SwarmError(.unavailable, "cannot \(action()): \(Self.reason(status))")
     }
 
     @unsafe private static func objects<Value>(
@@ -205,7 +188,7 @@ import SwarmCore
         return unsafe Array(UnsafeRawBufferPointer(start: start, count: Int(nl_addr_get_len(address))))
     }
 
-    static func ipv4(_ bytes: [UInt8]) -> IPv4Address? {
+    static func ipv4(_ bytes: some Collection<UInt8>) -> IPv4Address? {
         guard bytes.count == 4 else { return nil }
         return IPv4Address(bytes.reduce(0) { $0 << 8 | UInt32($1) })
     }

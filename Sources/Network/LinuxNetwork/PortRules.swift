@@ -16,7 +16,6 @@ struct PortRules {
     private static let (neighbourPriority, datagramPriority): (UInt32, UInt32) = (218, 219)
     private static let streamPriority: UInt32 = 32_765
     private static let mainTable: UInt8 = 254
-    private static let headerLength: Int = 12
 
     let socket: NetlinkSocket
 
@@ -37,8 +36,8 @@ struct PortRules {
         let (former, wanted) = (Self.ports(rules, Self.datagramPriority), path?.datagramPorts ?? [])
         guard former != wanted else { return }
         for range in former { try remove(Self.datagramRule(range)) }
-        var neighbours: NetlinkPayload = Self.rule(Self.neighbourPriority, from: IPv4Address(0), table: Self.mainTable)
-        neighbours.put(Int(FRA_SUPPRESS_PREFIXLEN), UInt32(0))
+        let neighbours = NetlinkRequest.rule(Self.neighbourPriority, from: IPv4Address(0), table: Self.mainTable)
+        neighbours.put(FRA_SUPPRESS_PREFIXLEN, UInt32(0))
         guard !wanted.isEmpty else { return try remove(neighbours) }
         for rule in [neighbours] + wanted.map(Self.datagramRule) { try add(rule) }
     }
@@ -47,15 +46,12 @@ struct PortRules {
 
     /// The rules that lead to the return path's table.
     private func list() throws(SwarmError) -> [Found] {
-        let rules: [[UInt8]] = try socket.dump(RTM_GETRULE, .rule(sourceLength: 0, table: 0), "list routing rules") {
-            $0.count >= Self.headerLength && $0[4] == KernelNetwork.returnTable
-        }
-        return rules.map { rule -> Found in
-            let attributes: ArraySlice<UInt8> = rule.dropFirst(Self.headerLength)
-            let priority: UInt32? = attributes.attribute(FRA_PRIORITY)?.hostInteger(at: 0)
-            guard let ends = attributes.attribute(FRA_SPORT_RANGE)?.hostInteger(at: 0), ends & 0xffff <= ends >> 16
-            else { return (priority, nil) }
-            return (priority, UInt16(ends & 0xffff)...UInt16(ends >> 16))
+        try socket.dump(RTM_GETRULE, .rule(nil, table: 0), "list routing rules") { rule in
+            guard rule.load(fib_rule_hdr.self)?.table == KernelNetwork.returnTable else { return nil }
+            let attributes = rule.attributes(after: fib_rule_hdr.self)
+            let ports = attributes.attribute(FRA_SPORT_RANGE)?.load(fib_rule_port_range.self)
+            let priority = attributes.attribute(FRA_PRIORITY)?.load(UInt32.self)
+            return (priority, ports.flatMap { $0.start <= $0.end ? $0.start...$0.end : nil })
         }
     }
 
@@ -63,34 +59,28 @@ struct PortRules {
         rules.filter { $0.priority == priority }.compactMap(\.ports)
     }
 
-    private func add(_ rule: NetlinkPayload) throws(SwarmError) {
+    private func add(_ rule: NetlinkRequest) throws(SwarmError) {
         try socket.request(
             RTM_NEWRULE, flags: Int32(NLM_F_CREATE | NLM_F_EXCL), rule, "add a routing rule for a published port",
             ignoring: [NLE_EXIST])
     }
 
-    private func remove(_ rule: NetlinkPayload) throws(SwarmError) {
+    private func remove(_ rule: NetlinkRequest) throws(SwarmError) {
         try socket.request(RTM_DELRULE, rule, "remove a routing rule", ignoring: [NLE_OBJ_NOTFOUND])
     }
 
-    private static func datagramRule(_ ports: ClosedRange<UInt16>) -> NetlinkPayload {
+    private static func datagramRule(_ ports: ClosedRange<UInt16>) -> NetlinkRequest {
         rule(datagramPriority, from: IPv4Address(0), ports: ports)
     }
 
-    private static func streamRule(_ ports: ClosedRange<UInt16>, from source: IPv4Address?) -> NetlinkPayload {
-        var payload: NetlinkPayload = rule(streamPriority, from: source, ports: ports)
-        payload.put(Int(FRA_IP_PROTO), UInt8(IPPROTO_TCP))
-        return payload
+    private static func streamRule(_ ports: ClosedRange<UInt16>, from source: IPv4Address?) -> NetlinkRequest {
+        rule(streamPriority, from: source, ports: ports).put(FRA_IP_PROTO, UInt8(IPPROTO_TCP))
     }
 
     private static func rule(
-        _ priority: UInt32, from source: IPv4Address?, ports: ClosedRange<UInt16>? = nil,
-        table: UInt8 = KernelNetwork.returnTable
-    ) -> NetlinkPayload {
-        var payload: NetlinkPayload = .rule(sourceLength: source == nil ? 0 : 32, table: table)
-        payload.put(Int(FRA_PRIORITY), priority)
-        if let source { payload.put(Int(FRA_SRC), source) }
-        if let ports { payload.put(Int(FRA_SPORT_RANGE), UInt32(ports.lowerBound) | UInt32(ports.upperBound) << 16) }
-        return payload
+        _ priority: UInt32, from source: IPv4Address?, ports: ClosedRange<UInt16>
+    ) -> NetlinkRequest {
+        .rule(priority, from: source, table: KernelNetwork.returnTable)
+            .put(FRA_SPORT_RANGE, [UInt8](bytesOf: fib_rule_port_range(start: ports.lowerBound, end: ports.upperBound)))
     }
 }

@@ -29,13 +29,13 @@ struct SuspectedDamage: Equatable {
         let isComplete: Bool = socket.drain { message in
             switch (socket.subject, socket.networkID) {
             case (.links, _) where Self.isRoutineForIPv6(message): break
-            case (.links, nil): isAffected = isAffected || message.sender != ownPort
+            case (.links, nil): isAffected = isAffected || message.header.nlmsg_pid != ownPort
             case (.links, _): isAffected = isAffected || Self.harmsNetwork(message, ownPort, isContainerLink)
             case (.rules, _):
-                let kind: UInt32 = UInt32(message.type & 0xff)
+                let kind: UInt32 = UInt32(message.header.nlmsg_type & 0xff)
                 guard kind != NFT_MSG_NEWGEN.rawValue else { return }
                 // Every other message names its table in the first attribute.
-                let table = message.body.dropFirst(4).attribute(1)?.cString
+                let table = message.body.attributes(after: nfgenmsg.self).attribute(1)?.cString
                 (isChanged, isMirror) = (true, isMirror || table == MirrorTable.name)
                 if table == "swarmd" {
                     if message.body.first == UInt8(AF_INET6) { isOwnIPv6Table = true } else { isOwnTable = true }
@@ -59,28 +59,29 @@ struct SuspectedDamage: Equatable {
     }
 
     /// Each router advertisement renews addresses and routes, and each new link reports all its settings.
-    private static func isRoutineForIPv6(_ message: NetlinkMessage) -> Bool {
+    private static func isRoutineForIPv6(_ message: NetlinkSocket.Message) -> Bool {
         guard message.body.first == UInt8(AF_INET6) else { return false }
-        guard message.type == RTM_NEWNETCONF else { return message.type != RTM_DELADDR && message.type != RTM_DELROUTE }
+        let type = message.header.nlmsg_type
+        guard type == RTM_NEWNETCONF else { return type != RTM_DELADDR && type != RTM_DELROUTE }
         return message.body.dropFirst(4).attribute(NETCONFA_PROXY_NEIGH) != nil
     }
 
     /// Every container that starts or ends causes events here. They must not cause a comparison of the whole network.
     private static func harmsNetwork(
-        _ message: NetlinkMessage, _ ownPort: UInt32, _ isContainerLink: (Int32) -> Bool
+        _ message: NetlinkSocket.Message, _ ownPort: UInt32, _ isContainerLink: (Int32) -> Bool
     ) -> Bool {
         let body: ArraySlice<UInt8> = message.body
-        switch message.type {
+        switch Int(message.header.nlmsg_type) {
         case RTM_NEWLINK, RTM_DELLINK:
-            // struct ifinfomsg. A new link reports all its flags as changed.
-            let (flags, changed): (UInt32, UInt32) = (body.hostInteger(at: 8), body.hostInteger(at: 12))
-            let wentDown: Bool = changed != .max && changed & ~flags & UInt32(IFF_UP) != 0
-            guard message.type == RTM_DELLINK || wentDown else { return false }
-            let name: String = body.dropFirst(16).attribute(IFLA_IFNAME)?.cString ?? ""
+            guard let link = body.load(ifinfomsg.self) else { return false }
+            // A new link reports all its flags as changed.
+            let wentDown: Bool = link.ifi_change != .max && link.ifi_change & ~link.ifi_flags & UInt32(IFF_UP) != 0
+            guard message.header.nlmsg_type == RTM_DELLINK || wentDown else { return false }
+            let name: String = body.attributes(after: ifinfomsg.self).attribute(IFLA_IFNAME)?.cString ?? ""
             return [Names.bridge, Names.uplink, Names.tunnel, Names.publicTunnel].contains(name)
-                || isContainerLink(Int32(bitPattern: body.hostInteger(at: 4)))
+                || isContainerLink(link.ifi_index)
         case RTM_NEWNETCONF: return body.dropFirst(4).attribute(NETCONFA_FORWARDING)?.hostInteger(at: 0) == 0
-        case RTM_NEWROUTE, RTM_DELROUTE, RTM_DELADDR: return message.sender != ownPort
+        case RTM_NEWROUTE, RTM_DELROUTE, RTM_DELADDR: return message.header.nlmsg_pid != ownPort
         default: return false
         }
     }

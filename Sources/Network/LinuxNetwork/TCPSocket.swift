@@ -1,3 +1,5 @@
+import CNetlink
+
 /// One TCP socket as `sock_diag` reports it.
 struct TCPSocket: Sendable, Equatable {
     /// The kernel's numbers.
@@ -90,36 +92,29 @@ struct TCPSocket: Sendable, Equatable {
 }
 
 extension TCPSocket {
-    /// `INET_DIAG_INFO`.
-    static let infoAttribute: Int = 2
-    /// `INET_DIAG_SKV6ONLY`.
-    private static let ipv6OnlyAttribute: Int = 11
-    private static let headerSize: Int = 72
     private static let mappedPrefix: [UInt8] = [UInt8](repeating: 0, count: 10) + [255, 255]
 
     /// Reads a `struct inet_diag_msg` and its attributes. Returns nil for other states.
-    init?(message: [UInt8]) {
-        guard message.count >= Self.headerSize, let state = State(rawValue: message[1]) else { return nil }
-        func address(at offset: Int) -> [UInt8] {
-            let bytes: ArraySlice<UInt8> = message[offset..<offset + 16]
-            // AF_INET.
-            if message[0] == 2 { return Array(bytes.prefix(4)) }
-            return Array(bytes.starts(with: Self.mappedPrefix) ? bytes.suffix(4) : bytes)
-        }
-        func number(_ bytes: ArraySlice<UInt8>, at offset: Int) -> UInt32 {
-            bytes.dropFirst(offset).prefix(4).reversed().reduce(0) { $0 << 8 | UInt32($1) }
+    init?(message: NetlinkBytes) {
+        guard let header = message.load(inet_diag_msg.self), let state = State(rawValue: header.idiag_state)
+        else { return nil }
+        func address(_ words: (UInt32, UInt32, UInt32, UInt32)) -> [UInt8] {
+            let bytes = [UInt8](bytesOf: words)
+            if header.idiag_family == AF_INET { return Array(bytes.prefix(4)) }
+            return bytes.starts(with: Self.mappedPrefix) ? bytes.suffix(4) : bytes
         }
         self.init(
-            state: state, localAddress: address(at: 8), localPort: UInt16(message[4]) << 8 | UInt16(message[5]),
-            remoteAddress: address(at: 24), receiveQueue: number(message[...], at: 56),
-            sendQueue: number(message[...], at: 60), inode: number(message[...], at: 68),
-            expiresIn: .milliseconds(number(message[...], at: 52)))
-        let attributes = NetlinkAttribute.list(message.dropFirst(Self.headerSize))
-        isIPv6Only = attributes.first { $0.type == Self.ipv6OnlyAttribute }?.value.first == 1
-        guard let info = attributes.first(where: { $0.type == Self.infoAttribute })?.value else { return }
+            state: state, localAddress: address(header.id.idiag_src), localPort: header.id.idiag_sport.bigEndian,
+            remoteAddress: address(header.id.idiag_dst), receiveQueue: header.idiag_rqueue,
+            sendQueue: header.idiag_wqueue, inode: header.idiag_inode, expiresIn: .milliseconds(header.idiag_expires))
+        let attributes = message.attributes(after: inet_diag_msg.self)
+        isIPv6Only = attributes.attribute(INET_DIAG_SKV6ONLY)?.first == 1
+        // glibc's `struct tcp_info` ends before the counts of segments.
+        guard let info = attributes.attribute(INET_DIAG_INFO) else { return }
         activity = Activity(
-            sinceDataSent: .milliseconds(number(info, at: 44)), sinceDataReceived: .milliseconds(number(info, at: 52)),
-            sinceAckReceived: .milliseconds(number(info, at: 56)), dataSegmentsSent: number(info, at: 156),
-            dataSegmentsReceived: number(info, at: 152))
+            sinceDataSent: .milliseconds(info.hostInteger(at: 44)),
+            sinceDataReceived: .milliseconds(info.hostInteger(at: 52)),
+            sinceAckReceived: .milliseconds(info.hostInteger(at: 56)), dataSegmentsSent: info.hostInteger(at: 156),
+            dataSegmentsReceived: info.hostInteger(at: 152))
     }
 }

@@ -24,3 +24,8 @@
 #include <linux/netconf.h>
 #include <linux/filter.h>
 #include <linux/netfilter/nf_tables_compat.h>
+#include <linux/genetlink.h>
+#include <linux/inet_diag.h>
+#include <linux/pkt_cls.h>
+#include <linux/sock_diag.h>
+#include <linux/wireguard.h>

@@ -69,9 +69,9 @@ import Testing
         let mapped: [UInt8] = [UInt8](repeating: 0, count: 10) + [255, 255, 127, 0, 0, 1]
         let header: [UInt8] = [10, 1, 0, 0, 0x1F, 0x90, 0, 0]
         let message: [UInt8] = header + mapped + mapped + [UInt8](repeating: 0, count: 32)
-        let connection = try #require(TCPSocket(message: message))
+        let connection = try #require(TCPSocket(message: message[...]))
         #expect(connection.localAddress == [127, 0, 0, 1] && connection.localPort == 8080)
         #expect(connection.isLocal)
-        #expect(TCPSocket(message: Array(message.dropLast())) == nil)
+        #expect(TCPSocket(message: message.dropLast()) == nil)
     }
 }
