@@ -1,4 +1,3 @@
-import CLinux
 import Glibc
 package import HostSystem
 package import SwarmCore
@@ -12,22 +11,8 @@ package struct EngineProcess: Sendable {
         package var errors: [String]
     }
 
-    /// Ends a program that uses no processor time, which even a long checksum does.
-    package struct StallLimit: Sendable {
-        package var duration: Duration
-        /// Called when the program has worked, at most twelve times in `duration`.
-        package var didWork: @Sendable () -> Void = {}
-        /// When something that the program may be waiting for last worked.
-        package var lastOtherWork: @Sendable () -> ContinuousClock.Instant? = { nil }
-
-        package init(_ duration: Duration) { self.duration = duration }
-    }
-
     private static let errorLinesMax: Int = 8
     private static let errorLineBytesMax: Int = 8 << 10
-    private static let pollMilliseconds: Int32 = 200
-    /// How long killed processes may keep the pipes open. Only a hung file system needs that long.
-    private static let exitTimeout: Duration = .seconds(10)
 
     private let path: String
     private let arguments: [String]
@@ -42,7 +27,7 @@ package struct EngineProcess: Sendable {
     package var lineBytesMax: Int = 16 << 20
     /// The time between SIGINT and SIGKILL after a cancellation, in which restic removes its lock.
     package var gracePeriod: Duration = .zero
-    package var stallLimit: StallLimit?
+    package var stallLimit: ProcessGroup.StallLimit?
 
     /// `path` is absolute, as from ``find(_:)``.
     package init(_ path: String, _ arguments: [String]) { (self.path, self.arguments) = (path, arguments) }
@@ -69,74 +54,53 @@ package struct EngineProcess: Sendable {
         onLine: @escaping @Sendable (String) -> Void = { _ in },
         onErrorLine: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws(SwarmError) -> Outcome {
-        let group: ProcessGroup = ProcessGroup()
+        let group = ProcessGroup(gracePeriod: gracePeriod, stallLimit: stallLimit)
         let result: Result<Outcome, SwarmError> = await withTaskCancellationHandler {
-            // The parent-death signal is tied to the thread that starts the program, so that thread waits for it.
-            await onOwnThread {
-                Result { () throws(SwarmError) in try supervise(group, onLine: onLine, onErrorLine: onErrorLine) }
+            do throws(SwarmError) { return .success(try await supervise(group, onLine, onErrorLine)) } catch {
+                return .failure(error)
             }
         } onCancel: {
-            group.cancel(with: gracePeriod > .zero ? SIGINT : SIGKILL)
+            group.cancel()
         }
         return try result.get()
     }
 
     private var name: String { String(path.split(separator: "/").last ?? "") }
-    private var cancellation: SwarmError { SwarmError(.unavailable, "\(name) was cancelled") }
 
     private func supervise(
-        _ group: ProcessGroup, onLine: (String) -> Void, onErrorLine: (String) -> Void
+        _ group: isolated ProcessGroup, _ onLine: @Sendable (String) -> Void, _ onErrorLine: @Sendable (String) -> Void
     ) throws(SwarmError) -> Outcome {
-        var output: LinePipe = try LinePipe(lineBytesMax: lineBytesMax)
-        var errors: LinePipe = try LinePipe(lineBytesMax: Self.errorLineBytesMax)
         var program: Program = try Confinement.program(path, arguments, environment: environment, in: confinements)
-        (program.input, program.errors) = (input, .descriptor(errors.writingEnd))
-        program.output = .descriptor(outputDescriptor ?? output.writingEnd)
-        guard let child: ChildProcess = try group.start(program) else { throw cancellation }
-        output.closeWritingEnd()
-        errors.closeWritingEnd()
-        let exit: Int32 = clinux_pidfd_open(child.id)
-        defer { if exit >= 0 { close(exit) } }
-
-        var (tail, failure): ([String], SwarmError?) = ([], nil)
-        var watch: StallWatch? = stallLimit.map { StallWatch($0) }
-        var killedAt: ContinuousClock.Instant?
-        while killedAt.map({ (output.isOpen || errors.isOpen) && .now < $0 + Self.exitTimeout }) ?? true {
-            var requests: [pollfd] = [output.readingEnd, errors.readingEnd, killedAt == nil ? exit : -1].map {
-                pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
-            }
-            _ = unsafe poll(&requests, 3, Self.pollMilliseconds)
-            if requests[0].revents != 0 { output.read(onLine) }
-            if requests[1].revents != 0 {
-                errors.read { line in
-                    tail = tail.suffix(Self.errorLinesMax - 1) + [line]
-                    onErrorLine(line)
-                }
-            }
-            guard killedAt == nil else { continue }
-            if let limit: Duration = stallLimit?.duration, watch?.isStalled(group) == true {
-                failure = SwarmError(
-                    .deadlineExceeded,
-                    "\(name) on node \(Self.hostname) did nothing for \(GoDuration.format(limit.wholeNanoseconds)): "
-                        + "check the disks for errors")
-            }
-            let hasExited: Bool = exit >= 0 ? requests[2].revents != 0 : !errors.isOpen
-            if hasExited || failure != nil || group.cancelledAt.map({ $0 + gracePeriod <= .now }) == true {
-                group.kill()
-                killedAt = .now
+        (program.input, program.errors) = (input, .capturedSeparately)
+        if let outputDescriptor { program.output = .descriptor(outputDescriptor) }
+        do { try group.start(program) } catch { throw SwarmError(errno: error.code, "cannot start \(program.name)") }
+        var output = LineSplitter(lineBytesMax: lineBytesMax)
+        var errors = LineSplitter(lineBytesMax: Self.errorLineBytesMax)
+        var tail: [String] = []
+        func deliver(_ bytes: (output: [UInt8], errors: [UInt8])) {
+            output.add(bytes.output, onLine)
+            errors.add(bytes.errors) { line in
+                tail = tail.suffix(Self.errorLinesMax - 1) + [line]
+                onErrorLine(line)
             }
         }
-        let raw: Int32 = child.wait(timeout: nil, output: .keepLast(0)).status ?? SIGKILL
-        if let failure { throw failure }
-        guard group.cancelledAt == nil else { throw cancellation }
-        let status: Int32 = raw & 0x7f == 0 ? raw >> 8 & 0xff : 128 + raw & 0x7f
-        guard status != Confinement.failureStatus else {
+        while let bytes = group.next() { deliver(bytes) }
+        // The last lines may have no end.
+        deliver(([UInt8(ascii: "\n")], [UInt8(ascii: "\n")]))
+        switch group.wait() {
+        case .cancelled: throw SwarmError(.unavailable, "\(name) was cancelled")
+        case .stalled(let limit):
+            throw SwarmError(
+                .deadlineExceeded,
+                "\(name) on node \(Self.hostname) did nothing for \(GoDuration.format(limit.wholeNanoseconds)): "
+                    + "check the disks for errors")
+        case .exited(Confinement.failureStatus):
             throw SwarmError(
                 .failedPrecondition,
                 "cannot confine \(name) to the volume on node \(Self.hostname), which takes Linux 5.10 and "
                     + "util-linux 2.38", cause: tail.joined(separator: "; "))
+        case .exited(let status): return Outcome(status: status, errors: tail)
         }
-        return Outcome(status: status, errors: tail)
     }
 }
 
@@ -147,54 +111,12 @@ func onOwnThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async
     return await Task.detached(executorPreference: thread) { body() }.value
 }
 
-private struct StallWatch {
-    private let limit: EngineProcess.StallLimit
-    private var ticks: Int = 0
-    private var workedAt: ContinuousClock.Instant = .now
-    private var sampledAt: ContinuousClock.Instant = .now
+private struct LineSplitter {
+    let lineBytesMax: Int
+    var line: [UInt8] = []
 
-    init(_ limit: EngineProcess.StallLimit) { self.limit = limit }
-
-    mutating func isStalled(_ group: ProcessGroup) -> Bool {
-        guard sampledAt + limit.duration / 12 <= .now else { return false }
-        sampledAt = .now
-        let former: Int = exchange(&ticks, with: group.processorTicks())
-        if former != ticks {
-            workedAt = sampledAt
-            limit.didWork()
-        }
-        return max(workedAt, limit.lastOtherWork() ?? workedAt) + limit.duration <= sampledAt
-    }
-}
-
-/// A pipe from a program, read as lines.
-private struct LinePipe: ~Copyable {
-    private(set) var readingEnd: Int32
-    private(set) var writingEnd: Int32
-    private let lineBytesMax: Int
-    private var line: [UInt8] = []
-    private var buffer: [UInt8] = [UInt8](repeating: 0, count: 64 << 10)
-
-    init(lineBytesMax: Int) throws(SwarmError) {
-        var ends: [Int32] = [-1, -1]
-        guard unsafe clinux_pipe(&ends) == 0 else { throw SwarmError(errno: errno, "cannot create a pipe") }
-        readingEnd = ends[0]
-        writingEnd = ends[1]
-        self.lineBytesMax = lineBytesMax
-    }
-
-    deinit { for end in [readingEnd, writingEnd] where end >= 0 { close(end) } }
-
-    var isOpen: Bool { readingEnd >= 0 }
-
-    mutating func closeWritingEnd() { close(exchange(&writingEnd, with: -1)) }
-
-    mutating func read(_ onLine: (String) -> Void) {
-        let capacity: Int = buffer.count
-        let count: Int = unsafe Glibc.read(readingEnd, &buffer, capacity)
-        if count < 0, errno == EINTR { return }
-        if count <= 0 { close(exchange(&readingEnd, with: -1)) }
-        for byte in count > 0 ? buffer[..<count] : [UInt8(ascii: "\n")] {
+    mutating func add(_ bytes: [UInt8], _ onLine: (String) -> Void) {
+        for byte in bytes {
             if byte != UInt8(ascii: "\n"), byte != UInt8(ascii: "\r") {
                 if line.count < lineBytesMax { line.append(byte) }
             } else if !line.isEmpty {

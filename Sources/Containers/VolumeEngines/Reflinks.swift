@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 package import SwarmCore
 
 /// Copies a directory by sharing its blocks, on file systems such as XFS and btrfs. No file's content is read.

@@ -200,7 +200,7 @@ struct RsyncTests {
 
     @Test func `a silent program that computes does not stall`() async throws {
         var process = EngineProcess("/usr/bin/timeout", ["--foreground", "1.5", "cksum", "/dev/zero"])
-        process.stallLimit = EngineProcess.StallLimit(.seconds(1))
+        process.stallLimit = ProcessGroup.StallLimit(.seconds(1))
         #expect(try await process.run().status == 124)
     }
 

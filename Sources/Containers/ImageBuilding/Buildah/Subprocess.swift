@@ -1,4 +1,3 @@
-import ContainerdRuntime
 import HostSystem
 import SwarmCore
 
@@ -16,32 +15,38 @@ struct Subprocess: Sendable {
     var isIsolated: Bool = true
 
     /// Starts a process that does nothing but keep a mount namespace, with a tmpfs at `folder`.
-    static func holdMounts(withMemoryAt folder: String) async throws(SwarmError) -> ChildProcess {
+    static func holdMounts(withMemoryAt folder: String) async throws(SwarmError) -> (id: Int32, group: ProcessGroup) {
         let script = "mount -n -t tmpfs -o mode=700 tmpfs \"$0\" && echo ready && exec sleep infinity"
         let words = ["unshare", "--mount", "--propagation", "slave", "sh", "-c", script, folder]
-        let child = try await Subprocess(arguments: words, isIsolated: false).start()
-        return try await BlockingWork.run { () throws(SwarmError) in
-            let answer = String(decoding: child.read(), as: UTF8.self)
-            guard answer != "ready\n" else { return child }
-            child.kill()
-            let rest = child.wait(timeout: nil, output: .keepFirst(1000)).text
-            throw SwarmError(.unavailable, "cannot create the build's mount namespace", cause: answer + rest)
+        let group = ProcessGroup()
+        let id = try await Subprocess(arguments: words, isIsolated: false).start(in: group)
+        var answer = ""
+        while answer.utf8.count < 1000, let bytes = await group.next()?.output {
+            answer += String(decoding: bytes, as: UTF8.self)
+            if answer == "ready\n", let id { return (id, group) }
+            if answer.hasSuffix("ready\n") { break }
         }
+        group.cancel()
+        await group.wait()
+        throw SwarmError(.unavailable, "cannot create the build's mount namespace", cause: answer)
     }
 
-    private func start() async throws(SwarmError) -> ChildProcess {
+    @discardableResult private func start(in group: ProcessGroup) async throws(SwarmError) -> Int32? {
         var program = Program("/bin/sh", command, environment: variables)
         (program.name, program.input) = ("sh", .bytes([]))
-        return try await Spawner.shared.spawn(program)
+        do { return try await group.start(program) } catch {
+            throw SwarmError(.unavailable, "cannot start a build process", cause: error.reason)
+        }
     }
 
     /// Delivers both outputs in whole lines, and returns whether the program succeeded. Cancelling kills it.
     func run(lines deliver: (String) async throws -> Void) async throws -> Bool {
-        let child = try await start()
-        var (pending, failure): ([UInt8], (any Error)?) = ([], nil)
+        let group = ProcessGroup()
         do {
             try await withTaskCancellationHandler {
-                while case let bytes = try await BlockingWork.run({ child.read() }), !bytes.isEmpty {
+                try await start(in: group)
+                var pending: [UInt8] = []
+                while let bytes = await group.next()?.output {
                     pending += bytes
                     let end = pending.count > Self.maximumLineBytes ? pending.count - 1 : nil
                     guard let last = pending.lastIndex(of: 0x0A) ?? end else { continue }
@@ -50,20 +55,16 @@ struct Subprocess: Sendable {
                 }
                 if !pending.isEmpty { try await deliver(String(decoding: pending, as: UTF8.self) + "\n") }
             } onCancel: {
-                child.kill()
+                group.cancel()
             }
         } catch {
-            failure = error
-            child.kill()
+            group.cancel()
+            await group.wait()
+            throw error
         }
-        let succeeded = try await BlockingWork.run {
-            // The pipe closes with the last process.
-            while !child.read().isEmpty {}
-            return child.wait(timeout: nil, output: .keepFirst(0)).succeeded
-        }
-        if let failure { throw failure }
+        let ending = await group.wait()
         try Task.checkCancellation()
-        return succeeded
+        return ending == .exited(0)
     }
 
     /// Returns the output, or throws its end after `failure`.
@@ -103,17 +104,4 @@ struct Subprocess: Sendable {
 struct BuildNetwork: Sendable {
     var namespace: String
     var resolverFile: String
-}
-
-/// The kernel sends the parent-death signal when the spawning thread ends, so one lasting thread spawns all children.
-private actor Spawner {
-    static let shared = Spawner()
-    private nonisolated let thread = BlockingThread()
-    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe thread.asUnownedSerialExecutor() }
-
-    func spawn(_ program: Program) throws(SwarmError) -> ChildProcess {
-        do { return try program.start() } catch {
-            throw SwarmError(.unavailable, "cannot start a build process", cause: error.reason)
-        }
-    }
 }

@@ -25,7 +25,7 @@ actor Workspace {
     private let job: BuildJob
     private let images: BuildImageStore
     /// Holds the namespace. A build that finds all its steps in the cache never starts it.
-    private var holder: ChildProcess?
+    private var holder: (id: Int32, group: ProcessGroup)?
     private var count: Int = 0
     /// The containers that are only read, by their layers.
     private var views: [[String]: FileTree] = [:]
@@ -97,8 +97,8 @@ actor Workspace {
     func close() async -> Bool {
         guard let holder else { return true }
         let isClean = (try? await command(["rm", "--all"]).run { _ in }) == true
-        holder.kill()
-        _ = try? await BlockingWork.run { holder.wait(timeout: nil, output: .keepFirst(0)) }
+        holder.group.cancel()
+        await holder.group.wait()
         self.holder = nil
         return isClean
     }

@@ -20,12 +20,12 @@ package struct Rsync: Sendable {
         /// A blocking stream socket. The caller closes it; a pass only shuts down its writing side.
         package var descriptor: Int32
         /// One end is idle while the other reads a large file, so each must hear of the other's work.
-        package var stallLimit: EngineProcess.StallLimit = Rsync.stallLimit
+        package var stallLimit: ProcessGroup.StallLimit = Rsync.stallLimit
 
         package init(descriptor: Int32) { self.descriptor = descriptor }
     }
 
-    private static let stallLimit: EngineProcess.StallLimit = EngineProcess.StallLimit(.seconds(120))
+    private static let stallLimit = ProcessGroup.StallLimit(.seconds(120))
     /// Stands in for ssh. It ignores the command that rsync appends, and ends when the sender does.
     private static let remoteShell: String = "/bin/sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh"
 

@@ -30,23 +30,26 @@ package final class ChildProcess: Sendable {
     private static let chunkBytes: Int = 64 << 10
     private static let pauseMilliseconds: Int32 = 20
     /// Bounds the reads after the exit, because a descendant may write forever.
-    private static let maximumFinalReads: Int = 16
+    static let maximumFinalReads: Int = 16
 
     package let id: Int32
-    private let pipe: Int32
+    /// The captured output and the separate errors, each -1 if there is none.
+    let pipes: [Int32]
     /// Once it is reaped, its ID may be another process's.
     private let isReaped = Mutex<Bool>(false)
 
-    init(id: Int32, pipe: Int32) { (self.id, self.pipe) = (id, pipe) }
+    init(id: Int32, pipes: [Int32]) { (self.id, self.pipes) = (id, pipes) }
 
-    deinit { if pipe >= 0 { close(pipe) } }
+    deinit { for pipe in pipes where pipe >= 0 { close(pipe) } }
 
     /// Any thread may call it at any time.
     package func kill() { send(SIGKILL) }
     package func send(_ signal: Int32) { isReaped.withLock { if !$0 { Glibc.kill(id, signal) } } }
 
     /// The next captured bytes. Empty once every process has closed the pipe.
-    package func read() -> [UInt8] {
+    package func read() -> [UInt8] { Self.read(pipes[0]) }
+
+    static func read(_ pipe: Int32) -> [UInt8] {
         var buffer: [UInt8] = [UInt8](repeating: 0, count: Self.chunkBytes)
         while true {
             let count: Int = unsafe Glibc.read(pipe, &buffer, Self.chunkBytes)
@@ -62,7 +65,7 @@ package final class ChildProcess: Sendable {
         // Readable at the exit. swarmctl also runs where there are no pidfds, and then looks after each pause.
         let handle: Int32 = clinux_pidfd_open(id)
         defer { if handle >= 0 { close(handle) } }
-        var (outcome, source): (Outcome, Int32) = (Outcome(), pipe)
+        var (outcome, source): (Outcome, Int32) = (Outcome(), pipes[0])
 
         /// Returns false if no output arrives in time.
         func collect(within milliseconds: Int32, orUntil event: Int32 = -1) -> Bool {

@@ -18,6 +18,8 @@ package struct Program: Sendable {
         case null, inherited
         /// Goes to the one pipe that ``ChildProcess`` reads.
         case captured
+        /// Goes to a second pipe, which only ``ProcessGroup`` reads.
+        case capturedSeparately
         case appended(toFile: String)
         case descriptor(Int32)
     }
@@ -83,14 +85,14 @@ package struct Program: Sendable {
         var id: pid_t = 0
         let code: Int32 = unsafe clinux_spawn(path, words, variables, streams, options, &id)
         guard code == 0 else { throw StartFailure(code: code) }
-        return ChildProcess(id: id, pipe: files.takeCapturedOutput())
+        return ChildProcess(id: id, pipes: files.takeCapturedOutput())
     }
 }
 
 /// Opens a program's standard streams, and closes the caller's copies.
 private struct StreamFiles: ~Copyable {
     private var owned: [Int32] = []
-    private var capture: [Int32]?
+    private var captures: [[Int32]?] = [nil, nil]
 
     deinit { for descriptor in owned { close(descriptor) } }
 
@@ -113,19 +115,23 @@ private struct StreamFiles: ~Copyable {
         case .inherited: return -1
         case .appended(let path): return try open(path, O_WRONLY | O_CREAT | O_APPEND)
         case .descriptor(let descriptor): return descriptor
-        case .captured:
-            if let capture { return capture[1] }
-            let ends: [Int32] = try makePipe()
-            capture = ends
-            return ends[1]
+        case .captured: return try capture(0)
+        case .capturedSeparately: return try capture(1)
         }
     }
 
-    /// Hands over the reading end of the pipe, or -1 if nothing is captured.
-    mutating func takeCapturedOutput() -> Int32 {
-        let descriptor: Int32 = capture?[0] ?? -1
-        owned.removeAll { $0 == descriptor }
-        return descriptor
+    private mutating func capture(_ index: Int) throws(Program.StartFailure) -> Int32 {
+        if let ends = captures[index] { return ends[1] }
+        let ends: [Int32] = try makePipe()
+        captures[index] = ends
+        return ends[1]
+    }
+
+    /// Hands over the reading ends of the pipes, with -1 where nothing is captured.
+    mutating func takeCapturedOutput() -> [Int32] {
+        let descriptors = captures.map { $0?[0] ?? -1 }
+        owned.removeAll(where: descriptors.contains)
+        return descriptors
     }
 
     private mutating func open(_ path: String, _ flags: Int32) throws(Program.StartFailure) -> Int32 {
