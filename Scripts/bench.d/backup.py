@@ -7,7 +7,8 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from fill import Connection, ask
+from fill import ask
+from unix_http import Connection
 
 WRITE_PAUSE_SECONDS = 0.005
 names = (f"backup-bench-{number}" for number in itertools.count())

@@ -58,7 +58,7 @@ END
     done
   done
   # shellcheck disable=SC2016 # jq expands the variables
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     group_by(.[0])[] | (map(.[1]) | median) as $bare | (map(.[2]) | median) as $ours
     | "\(.[0][0]): buildah \($bare) ms, swarmctl \($ours) ms, \($ours / $bare * 100 | round / 100) times "
       + "(\(if $ours <= 1.2 * $bare then "met" else "missed" end))"' "$work/rounds" | tee "$work/result"

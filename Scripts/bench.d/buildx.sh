@@ -71,7 +71,7 @@ measure_buildx() (
     sides=("${sides[1]}" "${sides[0]}")
   done
   # shellcheck disable=SC2016 # jq expands the variables
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     group_by(.[0])[] | (map(.[1]) | median) as $ours | (map(.[2]) | median) as $buildx
     | "\(.[0][0]): swarmctl \($ours) ms, buildx \($buildx) ms, \($buildx / $ours * 100 | round / 100) times "
       + "(\(if $buildx <= 1.25 * $ours then "met" else "missed" end))"' "$work/rounds" | tee -a "$work/result"

@@ -19,6 +19,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from statistics import median
 
+from waiting import wait_for
+
 PART, CLUSTER, ROOT = sys.argv[1:]
 ROUNDS: int = int(os.environ.get("BENCH_ROUNDS", "5"))
 CONTEXT: ssl.SSLContext = ssl.create_default_context(cafile=ROOT)
@@ -32,12 +34,7 @@ def ctl(*arguments: str) -> str:
     return cluster("ctl", "1", *arguments)
 
 
-def wait(what: str, condition: Callable[[], bool], seconds: float = 120, pause: float = 0.02) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            sys.exit(f"{what}: not within {seconds} s")
-        time.sleep(pause)
+wait = partial(wait_for, seconds=120)
 
 
 def responds(host: str, node: int = 1, path: str = "/") -> bool:

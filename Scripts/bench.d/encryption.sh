@@ -54,7 +54,7 @@ measure_encryption() (
     echo "[$bare, $overlay]" >>"$work/rounds"
   done
   # shellcheck disable=SC2016 # jq expands $ratio
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     (map(.[1] / .[0]) | median) as $ratio
     | "median: bare \(map(.[0]) | median) Mbit/s, overlay \(map(.[1]) | median) Mbit/s, "
       + "ratio \($ratio * 1000 | round / 1000) (goal 0.85: \(if $ratio >= 0.85 then "met" else "missed" end))"' \

@@ -14,7 +14,6 @@ A second measurement scales a service from 0 tasks to 1 and back, which adds the
 
 import concurrent.futures
 import ctypes
-import http.client
 import json
 import os
 import pathlib
@@ -25,6 +24,9 @@ import threading
 import time
 from collections.abc import Callable
 from typing import Any, TypeVar
+
+from unix_http import Connection
+from waiting import wait_for
 
 SMALL = 10
 CHANGES_PER_ROUND = 12  # even, so that a round ends with a ready task
@@ -53,25 +55,13 @@ def in_namespace(path: str, make: Callable[[], Value]) -> Value:
         return thread.submit(run).result()
 
 
-def wait_for(what: str, find: Callable[[], Value], seconds: float = 300) -> Value:
-    deadline = time.monotonic() + seconds
-    while not (found := find()):
-        if time.monotonic() > deadline:
-            raise SystemExit(f"timed out waiting for {what}")
-        time.sleep(0.02)
-    return found
-
-
 class Node:
     def __init__(self, directory: pathlib.Path) -> None:
         self.socket_path = str(directory / "swarmd.sock")
         self.pid = int((directory / "swarmd.pid").read_text())
 
     def request(self, method: str, target: str, document: Any = None) -> Any:
-        connection = http.client.HTTPConnection("swarmd")
-        connection.sock = socket.socket(socket.AF_UNIX)
-        connection.sock.settimeout(120)
-        connection.sock.connect(self.socket_path)
+        connection = Connection(self.socket_path, 120)
         body = None if document is None else json.dumps(document)
         connection.request(method, target, body, {"Content-Type": "application/json"})
         response = connection.getresponse()

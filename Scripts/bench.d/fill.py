@@ -2,23 +2,13 @@
 
 Ten of the services have tasks that no node may run; the others have none.
 """
-import http.client
 import json
-import socket
 import sys
 import time
 
+from unix_http import Connection
+
 FULL = 10  # services that have tasks
-
-
-class Connection(http.client.HTTPConnection):
-    def __init__(self, path):
-        super().__init__("d", timeout=120)
-        self.path = path
-
-    def connect(self):
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.connect(self.path)
 
 
 def ask(connection, method, target, document=None):

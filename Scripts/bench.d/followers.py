@@ -10,7 +10,8 @@ import statistics
 import sys
 import time
 
-from fill import Connection, ask, service
+from fill import ask, service
+from unix_http import Connection
 
 ROUNDS, CREATES, PAUSE_SECONDS = 6, 30, 0.05
 TARGETS = {"events": "/events", "logs": "/services/quiet/logs?stdout=1&stderr=1&follow=1"}

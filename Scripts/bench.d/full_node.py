@@ -14,8 +14,12 @@ import sys
 import time
 import urllib.parse
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
+
+import unix_http
+import waiting
 
 BATCH = 25
 NETWORKS = 100
@@ -35,14 +39,10 @@ class Engine:
         self.pid = pid
 
     def connect(self) -> socket.socket:
-        peer = socket.socket(socket.AF_UNIX)
-        peer.connect(self.path)
-        peer.settimeout(120)
-        return peer
+        return unix_http.connect(self.path, 120)
 
     def open(self, method: str, target: str, body: Any = None) -> http.client.HTTPResponse:
-        connection = http.client.HTTPConnection("engine")
-        connection.sock = self.connect()
+        connection = unix_http.Connection(self.path, 120)
         text = None if body is None else json.dumps(body)
         connection.request(method, target, text, {"Content-Type": "application/json", "Connection": "close"})
         response = connection.getresponse()
@@ -88,12 +88,7 @@ def say(text: str) -> None:
     print("== " + text, file=sys.stderr, flush=True)
 
 
-def wait_for(what: str, is_done: Callable[[], bool], seconds: float = 600, pause: float = 1) -> None:
-    deadline = time.monotonic() + seconds
-    while not is_done():
-        if time.monotonic() > deadline:
-            sys.exit(f"timed out after {seconds} s waiting for {what}")
-        time.sleep(pause)
+wait_for = partial(waiting.wait_for, seconds=600, pause=1)
 
 
 def service(name: str, network: str, replicas: int, ports: range = range(0)) -> dict[str, Any]:

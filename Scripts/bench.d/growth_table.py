@@ -1,9 +1,7 @@
 """The rows of growth.txt as requests. `load(client, row, row.limit)` sends a row's largest permitted form."""
 
-import http.client
 import json
 import re
-import socket
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -11,6 +9,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
+
+from unix_http import Connection
 
 STACK = "shop"
 KINDS = ("network", "secret", "config")
@@ -91,11 +91,8 @@ class Client:
         self.path, self.token = path, token
 
     def call(self, method: str, target: str, body: str = "") -> Any:
-        connection = http.client.HTTPConnection("engine")
-        connection.sock = socket.socket(socket.AF_UNIX)
+        connection = Connection(self.path, 120)
         try:
-            connection.sock.settimeout(120)
-            connection.sock.connect(self.path)
             headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
             connection.request(method, quote(target, "/?=&,:"), body, headers | {"Content-Type": "application/json"})
             response = connection.getresponse()

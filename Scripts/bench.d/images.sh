@@ -74,7 +74,7 @@ END
     echo "[$theirs, $ours]" >>"$work/rounds"
   done
   # shellcheck disable=SC2016 # jq expands the variables
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     def mb: . / 1000 | round;
     (map(.[0]) | median) as $registry | (map(.[1]) | median) as $ours
     | (map(.[3] - .[2], .[5] - .[4]) | max | mb) as $growth

@@ -20,7 +20,7 @@ cluster up 1 >/dev/null
 import_envoy_image 1
 work=$CLUSTER_DIR/mesh
 mkdir "$work"
-median='def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+median='include "median";
   def ratio(i): map(.[i] / .[0]) | median * 1000 | round / 1000; def verdict: if . then "met" else "missed" end;'
 pid_of() { docker inspect -f '{{.State.Pid}}' "$(docker ps -qf "name=$1")"; }
 inside() { nsenter --net="/proc/$(pid_of "$1")/ns/net" "${@:2}"; }
@@ -67,7 +67,7 @@ measure_requests() (
     echo "round $round: bare $floor, mesh $ours requests/s"
     echo "[$floor, $ours]" >>"$work/rates"
   done
-  jq -sr "$median"'"median: bare \(map(.[0]) | median) requests/s, mesh \(ratio(1)) (goal 0.9: \(ratio(1) >= 0.9 | verdict))"' \
+  jq -L "$here" -sr "$median"'"median: bare \(map(.[0]) | median) requests/s, mesh \(ratio(1)) (goal 0.9: \(ratio(1) >= 0.9 | verdict))"' \
     "$work/rates" | tee -a "$work/results"
   docker rm -f bare-web bare-api >/dev/null
   ctl stack rm --detach=false bench >/dev/null
@@ -103,7 +103,7 @@ measure_start() {
     echo "round $round: alone ${times[0]}, first ${times[1]}, after ${times[2]}, envoy ${times[3]} ms"
     jq -sc . <<<"${times[*]}" >>"$work/starts"
   done
-  jq -sr "$median"'"median: alone \(map(.[0]) | median) ms, envoy \(ratio(3)), first \(ratio(1)), after \(ratio(2)) "
+  jq -L "$here" -sr "$median"'"median: alone \(map(.[0]) | median) ms, envoy \(ratio(3)), first \(ratio(1)), after \(ratio(2)) "
     + "(goal 2.2: \(ratio(1) <= 2.2 and ratio(2) <= 2.2 | verdict))"' "$work/starts" | tee -a "$work/results"
 }
 

@@ -49,7 +49,7 @@ measure_peering() (
     echo "[$overlay, $gateway, $worker]" >>"$work/rounds"
   done
   # shellcheck disable=SC2016 # jq expands $ratio
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     (map(.[2] / .[0]) | median) as $ratio
     | "median: overlay \(map(.[0]) | median) Mbit/s, gateway \(map(.[1]) | median) Mbit/s, "
       + "worker \(map(.[2]) | median) Mbit/s, "

@@ -68,7 +68,7 @@ measure_tunnel() (
     echo "round $round: bare ${rates[0]}, near ${rates[1]}, far ${rates[2]} Mbit/s"
     echo "[${rates[0]}, ${rates[1]}, ${rates[2]}]" >>"$work/rounds"
   done
-  jq -sr 'def median: sort | (.[length / 2 | floor] + .[(length - 1) / 2 | floor]) / 2;
+  jq -L "$scripts/bench.d" -sr 'include "median";
     def ratio(i): map(.[i] / .[0]) | median * 1000 | round / 1000;
     "median: bare \(map(.[0]) | median) Mbit/s, far \(ratio(2)), near \(ratio(1)) "
       + "(goal 0.8: \(if ratio(1) >= 0.8 then "met" else "missed" end))"' "$work/rounds" | tee "$work/result"

@@ -2,16 +2,8 @@
 # mounts, umask and seccomp. Where current Docker differs from 20.10, swarmd follows current Docker; see `expected`.
 # shellcheck source=/dev/null
 source "$(dirname "$0")/common.sh"
-scripts=$(cd "$(dirname "$0")/../../../Scripts" && pwd)
-oracle() { CLUSTER_NAME=$CLUSTER_NAME-o CLUSTER_DIR=$CLUSTER_DIR-oracle "$scripts/trials.d/docker-cluster" "$@"; }
-work=$(mktemp -d)
-clean_up() {
-  local status=$?
-  oracle down >/dev/null || status=1
-  rm -rf "$work"
-  set +e; (exit "$status"); finish
-}
-trap clean_up EXIT
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/oracle.sh
+source "$(dirname "$0")/lib/oracle.sh"
 
 oracle up 1 >/dev/null &
 # None of this may reach a container.

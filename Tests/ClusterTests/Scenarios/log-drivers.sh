@@ -3,17 +3,8 @@
 # shellcheck source=/dev/null
 source "$(dirname "$0")/common.sh"
 here=$(cd "$(dirname "$0")" && pwd)
-oracle() {
-  CLUSTER_NAME=$CLUSTER_NAME-o CLUSTER_DIR=$CLUSTER_DIR-oracle "$here/../../../Scripts/trials.d/docker-cluster" "$@"
-}
-work=$(mktemp -d)
-clean_up() {
-  local status=$?
-  oracle down >/dev/null || status=1
-  rm -rf "$work"
-  set +e; (exit "$status"); finish
-}
-trap clean_up EXIT
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/oracle.sh
+source "$(dirname "$0")/lib/oracle.sh"
 # start_in_node DIRECTORY CMD...: starts CMD in the background, inside node 1 of the cluster at DIRECTORY.
 start_in_node() { local holder; holder=$(cat "$1/n1/holder.pid"); shift; nsenter -t "$holder" -m -n "$@" & }
 has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }

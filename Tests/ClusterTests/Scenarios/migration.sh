@@ -2,17 +2,10 @@
 # shellcheck source=/dev/null
 source "$(dirname "$0")/common.sh"
 scripts=$(cd "$(dirname "$0")/../../../Scripts" && pwd)
-oracle() { CLUSTER_NAME=$CLUSTER_NAME-o CLUSTER_DIR=$CLUSTER_DIR-oracle "$scripts/trials.d/docker-cluster" "$@"; }
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/oracle.sh
+source "$(dirname "$0")/lib/oracle.sh"
 old() { oracle docker 1 "$@"; }
 use_newest_client
-work=$(mktemp -d)
-clean_up() {
-  local status=$?
-  oracle down >/dev/null || status=1
-  rm -rf "$work"
-  set +e; (exit "$status"); finish
-}
-trap clean_up EXIT
 export DOCKER_CONFIG=$work/docker-config
 unset DOCKER_HOST DOCKER_CONTEXT SWARM_HOST
 

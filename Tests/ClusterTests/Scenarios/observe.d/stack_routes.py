@@ -1,14 +1,14 @@
 """The checks of 56-stack-routes.sh."""
 
 import base64
-import http.client
 import json
 import os
-import socket
 import subprocess
 import sys
 import time
 from pathlib import Path
+
+from unix_http import Connection
 
 SWARMCTL, SOCKET, FOLDER = sys.argv[1:]
 STACK = "/swarmd/stacks/site"
@@ -49,10 +49,7 @@ TOKEN = ctl("token", "create", "-q", "--role", "deployer", "--stack", "site", "s
 
 
 def call(method, path, body=None, status=200, token=TOKEN):
-    connection = http.client.HTTPConnection("engine")
-    connection.sock = socket.socket(socket.AF_UNIX)
-    connection.sock.settimeout(60)
-    connection.sock.connect(SOCKET)
+    connection = Connection(SOCKET, 60)
     connection.request(method, path, body and json.dumps(body), {"Authorization": f"Bearer {token}"} if token else {})
     response = connection.getresponse()
     text = response.read()

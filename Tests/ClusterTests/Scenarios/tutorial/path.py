@@ -10,12 +10,11 @@ import queue
 import subprocess
 import sys
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from chromium import ENTER, ESCAPE, wait
-from harness import browser, check_page, ctl
+from harness import browser, ctl, run_steps
 from keyboard import edit, fill, press, reach, replace, value
 
 LINK, WORK, HOME = sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3])
@@ -232,14 +231,4 @@ def step_three_servers():
     picture("three-servers")
 
 
-with browser:
-    for name, step in [each for each in globals().items() if each[0].startswith("step_")]:
-        started = time.monotonic()
-        try:
-            step()
-            check_page()
-        except Exception:
-            picture("failure")
-            print(f"{name} failed. The page:", browser.run("return document.body.innerText.slice(-2500)"), sep="\n")
-            raise
-        print(f"{name}: {time.monotonic() - started:.1f} s")
+run_steps(globals(), on_failure=lambda: picture("failure"))

@@ -5,10 +5,9 @@ The command line only checks results, writes rows, and plays the other people.
 
 import base64
 import json
-import time
 
 from chromium import ENTER, ESCAPE, SHIFT, wait
-from harness import MARKUP, browser, check_page, ctl, sign_in
+from harness import MARKUP, browser, check_page, ctl, run_steps, sign_in
 from keyboard import AROUND, DOWN, edit, fill, press, reach, replace, value
 
 FILE = "stack.yml"
@@ -209,14 +208,4 @@ def step_removal() -> None:
     see_result("Removal succeeded")
 
 
-with browser:
-    for name, step in [each for each in globals().items() if each[0].startswith("step_")]:
-        started = time.monotonic()
-        try:
-            step()
-            check_page()
-        except Exception:
-            print(f"{name} failed. The page:", browser.run("return document.body.innerText.slice(-2500)"), sep="\n")
-            print("The console:", browser.console()[-5:])
-            raise
-        print(f"{name}: {time.monotonic() - started:.1f} s")
+run_steps(globals())

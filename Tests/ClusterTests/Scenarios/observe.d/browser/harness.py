@@ -3,7 +3,10 @@
 import functools
 import re
 import subprocess
+import time
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 from chromium import Chromium, wait
 
@@ -64,3 +67,19 @@ def check_page():
     # The browser also logs each refused request, and those are checked where they are expected.
     errors = [each for each in browser.console() if each["level"] == "SEVERE" and each.get("source") != "network"]
     assert not errors, errors
+
+
+def run_steps(names: dict[str, Any], on_failure: Callable[[], object] = lambda: None) -> None:
+    """Runs the functions among `names` that begin with step_, in their order."""
+    with browser:
+        for name, step in [each for each in names.items() if each[0].startswith("step_")]:
+            started = time.monotonic()
+            try:
+                step()
+                check_page()
+            except Exception:
+                on_failure()
+                print(f"{name} failed. The page:", browser.run("return document.body.innerText.slice(-2500)"), sep="\n")
+                print("The console:", browser.console()[-5:])
+                raise
+            print(f"{name}: {time.monotonic() - started:.1f} s")
