@@ -41,7 +41,7 @@ import SwarmCore
     /// A dump that another change interrupted is repeated so often.
     private static let dumpsMax = 8
 
-    /// - Parameter read: gets each message's body as it comes, so that a long list is never held whole. Nil skips it.
+    /// `read` gets each message's body as it comes, so that a long list is never held whole. Nil skips it.
     func dump<Value>(
         _ type: Int, _ request: NetlinkRequest, _ action: @autoclosure () -> String, _ read: (NetlinkBytes) -> Value?
     ) throws(SwarmError) -> [Value] {

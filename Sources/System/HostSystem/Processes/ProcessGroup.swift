@@ -44,7 +44,7 @@ package actor ProcessGroup {
     private var stall: Ending?
     private var work = (ticks: 0, at: ContinuousClock.now, sampledAt: ContinuousClock.now)
 
-    /// - Parameter gracePeriod: the time between SIGINT and SIGKILL after a cancellation.
+    /// `gracePeriod` is the time between SIGINT and SIGKILL after a cancellation.
     package init(gracePeriod: Duration = .zero, stallLimit: StallLimit? = nil) {
         self.gracePeriod = gracePeriod
         self.stallLimit = stallLimit
