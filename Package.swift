@@ -83,6 +83,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Ports", .pure, ["SwarmModel"]),
         Module("GoTemplate", .pure, ["SwarmCore"]),
         Module("YAML", .pure, ["SwarmCore", "CYAML"]),
+        Module("Archives", .pure, ["SwarmCore", "CArchive"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
         Module("Compose", .pure, ["BuildPlanning", "YAML", "APITypes"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
@@ -121,7 +122,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
             "ContainerdRuntime", .adapter,
             [
                 "Execution", "ContainerdAPI", "RegistryClient", "LogDrivers", "Telemetry", "CZlib", "CDI",
-                "BuildPlanning",
+                "BuildPlanning", "Archives",
             ],
             grpc + nio + [nioHTTP, nioTLS, nioSSL, httpClient, logging, metrics, deque, grpcTransport]),
         Module("VolumeEngines", .adapter, ["SwarmModel", "HostSystem"]),
@@ -142,7 +143,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
             "SwarmNode", .pure,
             [
                 "Membership", "Consensus", "Admission", "Orchestration", "Dispatching", "Overlay", "NameService",
-                "Execution", "LogGathering",
+                "Execution", "LogGathering", "Archives",
             ], [deque]),
         // The world in which seeds find what nobody thought of
         Module("Simulation", .pure, ["SwarmNode"], [deque]),
@@ -178,7 +179,9 @@ let areas: KeyValuePairs<Area, [Module]> = [
     ],
     .client: [
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
-        Module("SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers"], nio + [nioHTTP, nioSSL]),
+        Module(
+            "SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "Archives"],
+            nio + [nioHTTP, nioSSL]),
         Module("CTemplates", .c),
         Module("swarmctl", .executable, ["SwarmCLI", "CTemplates"]),
     ],

@@ -1,2 +1,3 @@
 #include <archive.h>
 #include <archive_entry.h>
+#include <errno.h>

@@ -60,14 +60,14 @@ package final class BuildJob: Sendable {
         unsafe chmod(contextFolder, 0o755)
     }
 
-    /// Unpacks an uploaded context, which may be compressed with gzip. Returns warnings.
+    /// Unpacks an uploaded context, which may be compressed. Returns warnings.
     package func receive(_ archive: AsyncThrowingStream<[UInt8], any Error>) async throws -> [String] {
         try await extract { extractor in
-            for try await bytes in Inflate.ifCompressed(archive) {
-                try await room.checkUpload(after: extractor.receivedBytes + bytes.count)
-                try await BlockingWork.run { () throws(SwarmError) in try extractor.receive(bytes) }
+            let progress = BlockingReader<Int>(archive) { pipe in
+                let plain = pipe.paced(try Compression.remove(from: pipe.read))
+                try extractor.unpack(plain, progress: pipe.write)
             }
-            try await BlockingWork.run { () throws(SwarmError) in try extractor.endArchive() }
+            while let bytes = try await progress.next() { try await room.checkUpload(after: bytes) }
         }
     }
 

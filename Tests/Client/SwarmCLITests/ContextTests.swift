@@ -119,7 +119,7 @@ import Testing
     @Test func `an archive holds the whole context, and a truncated one is rejected`() throws {
         var context = DockerContext(name: "aa", host: "tcp://h")
         context.tlsFiles = ["key.pem": [UInt8](repeating: 65, count: 700)]
-        let archive = ContextArchive.encode(context)
+        let archive = try ContextArchive.encode(context)
         let decoded = try ContextArchive.decode(archive)
         #expect(decoded.document == context.document && decoded.tlsFiles == context.tlsFiles)
         #expect(throws: SwarmError.self) { try ContextArchive.decode(Array(archive.prefix(1600))) }

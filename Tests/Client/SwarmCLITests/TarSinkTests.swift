@@ -1,3 +1,4 @@
+import Archives
 import FoundationEssentials
 import SwarmCore
 import Testing

@@ -1,3 +1,4 @@
+import Archives
 import Foundation
 import Ports
 import SwarmCore
@@ -13,7 +14,7 @@ import Testing
 
     private func write(_ entries: [TarEntry], owner: TreeWriter.Owner? = nil) async throws {
         let (archive, input) = AsyncThrowingStream<[UInt8], any Error>.makeStream()
-        input.yield(entries.flatMap(TarEncoder.header) + TarEncoder.end)
+        input.yield(try entries.flatMap(TarEncoder.header) + TarEncoder.end)
         input.finish()
         try await ContainerTree(root: folder + "/root")
             .write("/to", container: "c", ArchiveOptions(), owner: owner, archive)

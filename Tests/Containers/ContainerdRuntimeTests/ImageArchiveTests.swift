@@ -1,3 +1,4 @@
+import Archives
 import ContainerdAPI
 import FoundationEssentials
 import GRPCCore
@@ -70,7 +71,7 @@ struct ImageArchiveTests {
             "c.json": #"{"architecture":"\#(MachineArchitecture.imageName)","os":"linux","rootfs":{"type":"layers"}}"#,
             "manifest.json": #"[{"Config":"c.json","RepoTags":["bare:1"],"Layers":null}]"#,
         ]
-        let archive = files.flatMap { TarEncoder.file($0.key, content: Array($0.value.utf8)) } + TarEncoder.end
+        let archive = try files.flatMap { try TarEncoder.file($0.key, content: Array($0.value.utf8)) } + TarEncoder.end
         try await Self.withService { service in
             #expect(try await service.load(RootFileSystemArchive.stream(archive)) == ["bare:1"])
             try await service.tag("bare:1", as: "bare:2")
@@ -100,11 +101,11 @@ struct ImageArchiveTests {
         let names: [String] = stored.indices.map { "layer\($0)" }
         let file = ImageFile(
             architecture: MachineArchitecture.imageName, os: "linux", rootfs: .init(type: "layers", diffIDs: diffIDs))
-        var archive: [UInt8] = TarEncoder.file("c.json", content: try ImageService.encode(file))
+        var archive: [UInt8] = try TarEncoder.file("c.json", content: ImageService.encode(file))
         archive += Self.text("manifest.json", #"[{"Config":"c.json","RepoTags":["mix:1"],"Layers":\#(names)}]"#)
         for index in stored.indices {
             let form = try #require(ImageLayout.Compression(rawValue: stored[index]))
-            archive += TarEncoder.file(names[index], content: try ImageLayout.compress(tars[index], form))
+            archive += try TarEncoder.file(names[index], content: ImageLayout.compress(tars[index], form))
         }
         let folder: String = try Shell.run("mktemp -d /tmp/swarm-saved-XXXXXX")
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -121,7 +122,7 @@ struct ImageArchiveTests {
             try #require(paths.count == stored.count)
             for (index, path) in paths.enumerated() {
                 let layer = Array(try #require(FileManager.default.contents(atPath: folder + "/" + path)))
-                #expect(Compressions.suffix(layer) == listed[index])
+                #expect(Compression.suffix(layer) == listed[index])
                 guard listed[index] != "+zstd" else { continue }
                 let plain: [UInt8] = listed[index].isEmpty ? layer : try Self.unpack(layer, piece: 1 << 20)
                 #expect(ContentWriter.digest(of: plain) == diffIDs[index])
@@ -221,13 +222,10 @@ struct ImageArchiveTests {
     // MARK: gzip
 
     private static func unpack(_ bytes: [UInt8], piece: Int) throws -> [UInt8] {
-        let inflater = GzipInflater()
+        var starts = stride(from: 0, to: bytes.count, by: piece).makeIterator()
+        let inflater = GzipInflater { starts.next().map { Array(bytes[$0...].prefix(piece)) } }
         var output: [UInt8] = []
-        for start in stride(from: 0, to: bytes.count, by: piece) {
-            inflater.push(Array(bytes[start..<min(start + piece, bytes.count)]))
-            while let more = try inflater.pull() { output += more }
-        }
-        guard inflater.isAtEnd else { throw SwarmError(.invalidArgument, "early end") }
+        while let more = try inflater.next() { output += more }
         return output
     }
 

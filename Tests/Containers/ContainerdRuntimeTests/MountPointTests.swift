@@ -1,3 +1,4 @@
+import Archives
 import Foundation
 import Ports
 import SwarmCore
@@ -8,7 +9,7 @@ import Testing
 
 @Suite(.serialized, .enabled(if: getuid() == 0, "needs root"), .timeLimit(.minutes(2))) struct MountPointTests {
     private static func copy(_ entry: TarEntry, into id: String, _ runtime: ContainerdRuntimeService) async throws {
-        let archive = RootFileSystemArchive.stream(TarEncoder.header(entry) + TarEncoder.end)
+        let archive = RootFileSystemArchive.stream(try TarEncoder.header(entry) + TarEncoder.end)
         try await runtime.writeArchive(id, "/", options: ArchiveOptions(), archive)
     }
 

@@ -1,3 +1,4 @@
+import Archives
 import ContainerdAPI
 import FoundationEssentials
 import Glibc
@@ -161,9 +162,9 @@ extension ProcessStreams {
             }
             try await runtime.create(asked)
             if isUp { _ = try await runtime.start(asked.id) }
-            func refusal(_ name: String, into path: String) async -> String {
+            func refusal(_ name: String, into path: String) async throws -> String {
                 let (archive, input) = AsyncThrowingStream<[UInt8], any Error>.makeStream()
-                input.yield(TarEncoder.file(name, content: [1]) + TarEncoder.end)
+                input.yield(try TarEncoder.file(name, content: [1]) + TarEncoder.end)
                 input.finish()
                 let options = ArchiveOptions(isOwnedByUser: true, needsWritableDestination: true)
                 do throws(SwarmError) {
@@ -171,10 +172,10 @@ extension ProcessStreams {
                     return ""
                 } catch { return error.message }
             }
-            #expect(await refusal("f", into: "/") == "container rootfs is marked read-only")
-            #expect(await refusal("f", into: "/rw/ro") == "mounted volume is marked read-only")
-            #expect(await refusal("ro/f", into: "/rw").hasPrefix("cannot make /rw/ro/f"))
-            #expect(await refusal("/f", into: "/ro/rw") == "")
+            #expect(try await refusal("f", into: "/") == "container rootfs is marked read-only")
+            #expect(try await refusal("f", into: "/rw/ro") == "mounted volume is marked read-only")
+            #expect(try await refusal("ro/f", into: "/rw").hasPrefix("cannot make /rw/ro/f"))
+            #expect(try await refusal("/f", into: "/ro/rw") == "")
             #expect(try Shell.run("stat -c %u:%g \(host)/rw/f").hasPrefix("5:6"))
             #expect(!FileManager.default.fileExists(atPath: host + "/ro/f"))
         }
@@ -193,7 +194,7 @@ extension ProcessStreams {
                 var inside = TarEntry(name: "link/" + name, kind: .file, sizeBytes: 3)
                 (inside.mode, inside.uid, inside.gid, inside.modified) = (0o4750, 7, 8, 1_000_000_000)
                 let archive =
-                    TarEncoder.header(TarEntry(name: "tmp", kind: .folder, mode: 0o755))
+                    try TarEncoder.header(TarEntry(name: "tmp", kind: .folder, mode: 0o755))
                     + TarEncoder.header(link) + TarEncoder.header(inside) + Array("abc".utf8)
                     + TarEncoder.padding(after: 3) + TarEncoder.end
                 try await runtime.writeArchive(

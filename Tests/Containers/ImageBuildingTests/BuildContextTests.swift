@@ -1,3 +1,4 @@
+import Archives
 import BuildPlanning
 import Foundation
 import SwarmCore
@@ -13,20 +14,19 @@ final class BuildContextTests {
     init() throws { for name in ["context", "outside"] { try Files.makeFolder(folder + "/" + name) } }
     deinit { Files.remove(folder) }
 
-    private func file(_ name: String, _ text: String = "") -> [UInt8] {
-        TarEncoder.file(name, content: Array(text.utf8))
+    private func file(_ name: String, _ text: String = "") throws -> [UInt8] {
+        try TarEncoder.file(name, content: Array(text.utf8))
     }
 
-    private func link(_ name: String, to target: String, kind: TarEntry.Kind = .symbolicLink) -> [UInt8] {
+    private func link(_ name: String, to target: String, kind: TarEntry.Kind = .symbolicLink) throws -> [UInt8] {
         var entry = TarEntry(name: name, kind: kind)
         entry.target = target
-        return TarEncoder.header(entry)
+        return try TarEncoder.header(entry)
     }
 
     @discardableResult private func extract(_ entries: [UInt8]...) throws -> BuildContext {
-        let extractor = ContextExtractor(root: root, maximumBytes: 10_000)
-        for entry in entries { try extractor.receive(entry) }
-        try extractor.endArchive()
+        var rest = entries[...]
+        try ContextExtractor(root: root, maximumBytes: 10_000).unpack({ rest.popFirst() })
         return BuildContext(root: root)
     }
 
@@ -46,11 +46,12 @@ final class BuildContextTests {
     @Test(arguments: ["Dockerfile", "./Containerfile", ".dockerignore", "Dockerfile.dockerignore"])
     func `an oversized Dockerfile or ignore file is refused by its header`(name: String) throws {
         func receiveHeader(_ name: String) throws {
+            var rest: [UInt8]? = try TarEncoder.header(TarEntry(name: name, kind: .file, sizeBytes: 300 << 20))
             try ContextExtractor(root: root, controlFiles: ControlFile.names(for: BuildOptions()))
-                .receive(TarEncoder.header(TarEntry(name: name, kind: .file, mode: 0o644, sizeBytes: 300 << 20)))
+                .unpack({ rest.take() })
         }
         #expect(isRefused("larger than 1024 KiB") { try receiveHeader(name) })
-        try receiveHeader("other/" + name)
+        #expect(isRefused("ends early") { try receiveHeader("other/" + name) })
     }
 
     @Test func `single files are checked like an archive's`() throws {

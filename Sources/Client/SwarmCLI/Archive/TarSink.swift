@@ -1,3 +1,4 @@
+import Archives
 import SwarmCore
 
 #if canImport(Glibc)

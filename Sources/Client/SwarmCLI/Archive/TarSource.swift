@@ -1,3 +1,4 @@
+import Archives
 import NIOCore
 import NIOPosix
 import SwarmCore
@@ -115,7 +116,7 @@ struct TarSource: AsyncSequence, Sendable {
                 let size = item.entry.sizeBytes
                 open = (try TextFile.open(item.path), item.path, size, TarEncoder.padding(after: size).count)
             }
-            return ByteBuffer(bytes: TarEncoder.header(item.entry))
+            return ByteBuffer(bytes: try TarEncoder.header(item.entry))
         }
 
         private mutating func part(

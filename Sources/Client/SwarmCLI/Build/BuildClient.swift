@@ -1,3 +1,4 @@
+import Archives
 import BuildPlanning
 import Compose
 import FoundationEssentials
@@ -72,7 +73,7 @@ struct BuildClient {
             }
         }
         if let text {
-            source.leadingBytes = Self.entries(ofDockerfile: text)
+            source.leadingBytes = try Self.entries(ofDockerfile: text)
             options.dockerfile = BuildOptions.addedDockerfile
         }
         let logins = await Self.logins(options, text, client)
@@ -85,8 +86,8 @@ struct BuildClient {
     }
 
     /// The Dockerfile may be ignored, a link, or outside the context. Its own ignore file has been applied.
-    private static func entries(ofDockerfile text: String) -> [UInt8] {
-        TarEncoder.file(BuildOptions.addedDockerfile, content: Array(text.utf8))
+    private static func entries(ofDockerfile text: String) throws -> [UInt8] {
+        try TarEncoder.file(BuildOptions.addedDockerfile, content: Array(text.utf8))
             + TarEncoder.file(BuildOptions.addedDockerfile + ".dockerignore", content: [])
     }
 
@@ -94,7 +95,7 @@ struct BuildClient {
         var (options, bytes): (BuildOptions, [UInt8]) = (options, SecretPreamble.encode(options.secrets))
         let text: String? = try dockerfileText ?? context.dockerfile()
         if let text {
-            bytes += Self.entries(ofDockerfile: text)
+            bytes += try Self.entries(ofDockerfile: text)
             options.dockerfile = BuildOptions.addedDockerfile
         }
         bytes += try context.archive(without: omitted)

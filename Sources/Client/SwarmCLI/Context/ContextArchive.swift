@@ -1,3 +1,4 @@
+import Archives
 import SwarmClient
 package import SwarmCore
 
@@ -5,10 +6,10 @@ package import SwarmCore
 package enum ContextArchive {
     private static let tlsDirectory = "tls/docker"
 
-    package static func encode(_ context: DockerContext) -> [UInt8] {
-        var archive = TarEncoder.file("meta.json", mode: 0o600, content: Array(context.document.compact.utf8))
+    package static func encode(_ context: DockerContext) throws(SwarmError) -> [UInt8] {
+        var archive = try TarEncoder.file("meta.json", mode: 0o600, content: Array(context.document.compact.utf8))
         for (name, bytes) in context.tlsFiles.sorted(by: { $0.key < $1.key }) {
-            archive += TarEncoder.file("\(tlsDirectory)/\(name)", mode: 0o600, content: bytes)
+            archive += try TarEncoder.file("\(tlsDirectory)/\(name)", mode: 0o600, content: bytes)
         }
         return archive + TarEncoder.end
     }
@@ -19,19 +20,18 @@ package enum ContextArchive {
             throw SwarmError(
                 .invalidArgument, "zip archives are not supported. Unpack it and use `swarmctl context create`")
         }
-        var decoder = TarDecoder()
-        var (files, sizes, name) = ([String: [UInt8]](), [String: Int64](), "")
-        for event in try decoder.receive(bytes) {
+        var (files, name) = ([String: [UInt8]](), "")
+        for event in try TarDecoder().events(in: bytes) {
             switch event {
             case .entry(let entry):
                 name = String(entry.name.trimmingPrefix("./"))
-                (files[name], sizes[name]) = ([], entry.sizeBytes)
+                files[name] = []
             case .data(let part): files[name, default: []] += part
             case .skipped: continue
             }
         }
-        guard let metadata = files["meta.json"], files.allSatisfy({ Int64($0.value.count) == sizes[$0.key] }) else {
-            throw SwarmError(.invalidArgument, "invalid context archive: it has no meta.json, or is truncated")
+        guard let metadata = files["meta.json"] else {
+            throw SwarmError(.invalidArgument, "invalid context archive: it has no meta.json")
         }
         var context = try DockerContext(document: try JSONValue(parsing: metadata))
         for file in DockerContext.tlsFileNames { context.tlsFiles[file] = files["\(tlsDirectory)/\(file)"] }

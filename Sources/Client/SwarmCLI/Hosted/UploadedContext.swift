@@ -1,3 +1,4 @@
+import Archives
 import BuildPlanning
 import Compose
 import SwarmCore
@@ -36,10 +37,10 @@ struct UploadedContext {
                 )
             }
             for slash in name.indices where name[slash] == "/" && folders.insert(String(name[..<slash])).inserted {
-                bytes += TarEncoder.header(TarEntry(name: String(name[..<slash]), kind: .folder, mode: 0o755))
+                bytes += try TarEncoder.header(TarEntry(name: String(name[..<slash]), kind: .folder, mode: 0o755))
             }
             let isProgram: Bool = content.starts(with: "#!".utf8) || content.starts(with: "\u{7f}ELF".utf8)
-            bytes += TarEncoder.file(name, mode: isProgram ? 0o755 : 0o644, content: content)
+            bytes += try TarEncoder.file(name, mode: isProgram ? 0o755 : 0o644, content: content)
         }
         return bytes + TarEncoder.end
     }

@@ -1,3 +1,4 @@
+import Archives
 package import SwarmCore
 import SwarmModel
 
@@ -28,12 +29,10 @@ package struct PersistedFile: ResourcePayload, Equatable {
 
     /// Reads a tar archive of one regular file.
     package init(archive: [UInt8]) throws(SwarmError) {
-        var decoder: TarDecoder = TarDecoder()
-        let events: [TarDecoder.Event] = try decoder.receive(archive)
+        let events = try TarDecoder().events(in: archive)
         guard case .entry(let entry) = events.first, entry.kind == .file else { throw Self.notRegular }
         var bytes: [UInt8] = []
         for case .data(let piece) in events { bytes += piece }
-        guard bytes.count == entry.sizeBytes else { throw SwarmError(.internal, "the file's archive is incomplete") }
         self.init(content: bytes, mode: entry.mode, uid: UInt32(clamping: entry.uid), gid: UInt32(clamping: entry.gid))
         try validate()
     }
@@ -60,7 +59,7 @@ package struct PersistedFile: ResourcePayload, Equatable {
         var entry: TarEntry = TarEntry(
             name: String(path.dropFirst()), kind: .file, mode: mode & 0o777, sizeBytes: Int64(bytes.count))
         (entry.uid, entry.gid, entry.modified) = (Int64(uid), Int64(gid), modified.seconds)
-        return TarEncoder.header(entry) + bytes + TarEncoder.padding(after: entry.sizeBytes) + TarEncoder.end
+        return try TarEncoder.header(entry) + bytes + TarEncoder.padding(after: entry.sizeBytes) + TarEncoder.end
     }
 
     package func validate() throws(SwarmError) {

@@ -11,8 +11,7 @@ extension ContainerTree {
         isTemporary: Bool = false
     ) async throws {
         try checkDestination(path, container: container, isWritable: options.needsWritableDestination)
-        let reader = TarReader(
-            Inflate.ifCompressed(archive), keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
+        let reader = TarReader(archive, keepsLinks: true, entriesMax: TarReader.treeEntriesMax)
         var writer = TreeWriter(root: root, base: path, owner: owner)
         writer.mountPoints = mountPoints
         var previous: TreeWriter.Place?
@@ -29,7 +28,7 @@ extension ContainerTree {
             previous = place
             written.add(place.name, in: place.folder)
             if let file = try writer.add(entry, keepsKinds: options.keepsKinds, at: place) {
-                do { try await reader.read { try file.write($0) } } catch {
+                do { try await reader.read(entry) { try file.write($0) } } catch {
                     try file.close(isComplete: false)
                     throw error
                 }

@@ -1,3 +1,5 @@
+import Archives
+import HostSystem
 import RegistryClient
 import SwarmCore
 import Synchronization
@@ -26,7 +28,7 @@ struct ConvertedLayer: Sendable {
     /// be unpacked here, so beside it the plain layers are compressed.
     static func plan(_ layers: [BlobDescriptor], _ content: ContentWriter) async throws(SwarmError) -> [Self?] {
         var forms: [String] = []
-        for layer in layers { forms.append(Compressions.suffix(try await content.prefix(of: layer, count: 4))) }
+        for layer in layers { forms.append(Compression.suffix(try await content.prefix(of: layer, count: 4))) }
         let compresses: Bool = forms.contains("+zstd")
         let isMixed: Bool = forms.contains("")
         return zip(layers, forms).map { (layer, form) -> Self? in
@@ -45,10 +47,8 @@ struct ConvertedLayer: Sendable {
     }
 
     private func convert(_ content: ContentWriter, to deliver: @Sendable ([UInt8]) async throws -> Void) async throws {
-        let plain = Inflate.ifCompressed(content.pieces(of: layer))
+        let plain = LayerCompressor.inflate(content.pieces(of: layer))
         if compresses { return try await LayerCompressor.deflate(plain, to: deliver) }
-        for try await piece in plain { try await deliver(piece) }
-        // A cancelled stream ends early without an error.
-        try Task.checkCancellation()
+        while let piece = try await plain.next() { try await deliver(piece) }
     }
 }

@@ -1,12 +1,11 @@
+import Archives
 import CZlib
 import SwarmCore
 
-/// Decompresses a gzip stream (RFC 1952) piece by piece, with zlib.
+/// Decompresses a gzip stream (RFC 1952) piece by piece, with zlib. libarchive verifies no checksum of gzip.
 ///
 /// Whatever the input, memory stays bounded: one call returns at most ``outputBytes``.
 @safe final class GzipInflater {
-    private enum State { case inMember, afterMember, inTrailingData }
-
     static let outputBytes = 256 << 10
     /// zlib's largest window, plus 16 for the gzip wrapper.
     private static let windowBits: Int32 = 15 + 16
@@ -15,9 +14,11 @@ import SwarmCore
     /// zlib keeps a pointer to the stream, so it must not move.
     private let stream: UnsafeMutablePointer<z_stream>
     private var input: ArraySlice<UInt8> = []
-    private var state = State.inMember
+    private var isInMember = true
+    private let source: ByteSource
 
-    init() {
+    init(_ source: @escaping ByteSource) {
+        self.source = source
         unsafe stream = .allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
         // If this fails for lack of memory, so does every call of `inflate`.
@@ -29,42 +30,26 @@ import SwarmCore
         unsafe stream.deallocate()
     }
 
-    /// Whether the input may end here: the last member that began is complete and its checksum is right.
-    var isAtEnd: Bool { state != .inMember }
-
-    func push(_ more: [UInt8]) {
-        guard state != .inTrailingData else { return }
-        input = input.isEmpty ? more[...] : input + more
-    }
-
-    /// The next decompressed bytes, or nil if more input is needed.
-    func pull() throws(SwarmError) -> [UInt8]? {
-        while state == .inMember || beginsMember() {
+    /// The next decompressed bytes, or nil at the end.
+    func next() throws -> [UInt8]? {
+        while true {
+            while input.isEmpty, let more = try source() { input = more[...] }
+            if !isInMember {
+                // Another member may follow a member. Anything else is padding and is ignored.
+                guard input.first == Self.firstMagicByte else { return nil }
+                unsafe inflateReset(stream)
+            }
+            guard !input.isEmpty else {
+                throw SwarmError(.invalidArgument, "the compressed archive ends early: unexpected EOF")
+            }
             let (output, status) = step()
             switch status {
-            case Z_STREAM_END: state = .afterMember
-            case Z_OK, Z_BUF_ERROR: break
-            case Z_DATA_ERROR:
-                let cause = unsafe stream.pointee.msg.map { unsafe String(cString: $0) }
-                throw SwarmError(.invalidArgument, "the compressed archive is damaged", cause: cause)
+            case Z_STREAM_END, Z_OK, Z_BUF_ERROR: isInMember = status != Z_STREAM_END
+            case Z_DATA_ERROR: throw Compression.fault(unsafe stream.pointee.msg.map { unsafe String(cString: $0) })
             default: throw SwarmError(.resourceExhausted, "failed to decompress the archive: zlib error \(status)")
             }
             if !output.isEmpty { return output }
-            if input.isEmpty { break }
         }
-        return nil
-    }
-
-    /// Another member may follow a member. Anything else is padding and is ignored.
-    private func beginsMember() -> Bool {
-        guard state == .afterMember, let first = input.first else { return false }
-        guard first == Self.firstMagicByte else {
-            (state, input) = (.inTrailingData, [])
-            return false
-        }
-        unsafe inflateReset(stream)
-        state = .inMember
-        return true
     }
 
     private func step() -> (output: [UInt8], status: Int32) {

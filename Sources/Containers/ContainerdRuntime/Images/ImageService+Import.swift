@@ -43,7 +43,7 @@ extension ImageService {
             for try await piece in archive { try await sink.write(piece) }
             await sniffer.keep(await sink.prefix)
         }
-        let type = MediaType.ociLayer + Compressions.suffix(await sniffer.prefix)
+        let type = MediaType.ociLayer + Compression.suffix(await sniffer.prefix)
         return BlobDescriptor(mediaType: type, digest: written.digest, size: written.size)
     }
 
@@ -111,15 +111,4 @@ extension ImageService {
 actor PrefixSniffer {
     private(set) var prefix: [UInt8] = []
     func keep(_ bytes: [UInt8]) { prefix = bytes }
-}
-
-/// Compressed formats by their first bytes (RFC 1952 §2.3.1, RFC 8878 §3.1.1).
-enum Compressions {
-    static func suffix(_ prefix: [UInt8]) -> String {
-        if prefix.starts(with: [0x1f, 0x8b]) { return "+gzip" }
-        if prefix.starts(with: [0x28, 0xb5, 0x2f, 0xfd]) { return "+zstd" }
-        // A skippable frame.
-        if prefix.dropFirst().starts(with: [0x2a, 0x4d, 0x18]), prefix[0] >> 4 == 5 { return "+zstd" }
-        return ""
-    }
 }

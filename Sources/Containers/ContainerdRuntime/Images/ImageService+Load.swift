@@ -1,3 +1,4 @@
+import Archives
 import ContainerdAPI
 import RegistryClient
 package import SwarmCore
@@ -72,7 +73,7 @@ extension ImageService {
     private func store(
         _ archive: AsyncThrowingStream<[UInt8], any Error>, _ writer: ContentWriter
     ) async throws(SwarmError) -> ArchiveContents {
-        let reader = TarReader(Inflate.ifCompressed(archive))
+        let reader = TarReader(archive)
         var contents = ArchiveContents()
         do {
             while let entry = try await reader.next() {
@@ -122,7 +123,7 @@ extension ImageService {
         let written = try await writer.write(
             total: entry.sizeBytes, expected: nil, labels: [:]
         ) { sink in
-            try await reader.read { try await sink.write($0) }
+            try await reader.read(entry) { try await sink.write($0) }
             await sniffer.keep(await sink.prefix)
         }
         // In an OCI layout the name is a promise.
@@ -132,7 +133,7 @@ extension ImageService {
                 .invalidArgument, "the archive is damaged: \(entry.name) has the digest \(written.digest)")
         }
         return StoredFile(
-            digest: written.digest, size: entry.sizeBytes, compression: Compressions.suffix(await sniffer.prefix))
+            digest: written.digest, size: entry.sizeBytes, compression: Compression.suffix(await sniffer.prefix))
     }
 
     // MARK: docker-archive

@@ -96,7 +96,7 @@ extension ImageService {
         return try await containerd("Diff.Apply") {
             try await client.diff.apply(
                 .with {
-                    $0.diff.mediaType = MediaType.ociLayer + Compressions.suffix(start)
+                    $0.diff.mediaType = MediaType.ociLayer + Compression.suffix(start)
                     $0.diff.digest = layer.digest
                     $0.diff.size = layer.size
                     $0.mounts = mounts

@@ -1,4 +1,5 @@
 import CZlib
+import HostSystem
 import RegistryClient
 import SwarmCore
 
@@ -10,7 +11,7 @@ struct LayerCompressor: Sendable {
     /// Also true for gzip that begins with a stored block (RFC 1951, section 3.2.4), as builds write it to save time.
     private func isPlain(_ layer: BlobDescriptor) async throws(SwarmError) -> Bool {
         let start: [UInt8] = try await writer.prefix(of: layer, count: 11)
-        return Compressions.suffix(start).isEmpty
+        return Compression.suffix(start).isEmpty
             || start.starts(with: [0x1f, 0x8b, 8, 0]) && (start.last ?? 6) & 6 == 0
     }
 
@@ -19,7 +20,7 @@ struct LayerCompressor: Sendable {
         guard try await isPlain(layer) else { return layer }
         let meter = ProgressMeter("Compressing", layer.shortID, total: layer.size, report: report)
         let written = try await writer.write(total: 0, expected: nil, labels: [:]) { sink in
-            let plain = Inflate.ifCompressed(writer.pieces(of: layer, taken: { await meter.advance($0) }))
+            let plain = Self.inflate(writer.pieces(of: layer, taken: { await meter.advance($0) }))
             try await Self.deflate(plain) { try await sink.write($0) }
         }
         let isLabelledPlain: Bool = MediaType.compression(ofLayer: layer.mediaType) == MediaType.Compression.none
@@ -27,18 +28,24 @@ struct LayerCompressor: Sendable {
         return BlobDescriptor(mediaType: MediaType.ociLayer + "+gzip", digest: written.digest, size: written.size)
     }
 
+    /// The layer itself, or what it unpacks to if it begins as gzip does.
+    static func inflate(_ layer: AsyncThrowingStream<[UInt8], any Error>) -> BlockingReader<[UInt8]> {
+        BlockingReader(layer) { pipe in
+            let plain = pipe.paced(try Compression.remove(from: pipe.read, among: [.gzip]))
+            while let piece = try plain() { pipe.write(piece) }
+        }
+    }
+
     static func deflate(
-        _ plain: AsyncThrowingStream<[UInt8], any Error>, to deliver: @Sendable ([UInt8]) async throws -> Void
+        _ plain: BlockingReader<[UInt8]>, to deliver: @Sendable ([UInt8]) async throws -> Void
     ) async throws {
         let gzip = GzipDeflater()
-        for try await piece in plain {
+        while let piece = try await plain.next() {
             let packed: [UInt8] = try await BlockingWork.run { () throws(SwarmError) in
                 try gzip.add(piece, isLast: false)
             }
             if !packed.isEmpty { try await deliver(packed) }
         }
-        // A cancelled stream ends early without an error.
-        try Task.checkCancellation()
         try await deliver(gzip.add([], isLast: true))
     }
 }

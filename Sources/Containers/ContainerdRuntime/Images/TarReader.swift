@@ -1,14 +1,12 @@
+import Archives
+import HostSystem
 import SwarmCore
 
-/// Pulls the entries of an untrusted tar archive from a stream, without keeping it.
+/// Pulls the entries of an untrusted tar archive, which may be compressed, from a stream, without keeping it.
 ///
 /// Paths and links that leave the archive are refused. Devices and pipes are skipped.
-actor TarReader {
-    private let iterator: AsyncThrowingStream<[UInt8], any Error>.AsyncIterator
-    private var decoder: TarDecoder
-    /// What is still to come of the current entry's content.
-    private var unread: Int64 = 0
-    private let keepsLinks: Bool
+struct TarReader: Sendable {
+    private let events: BlockingReader<TarDecoder.Event>
 
     /// The most entries of an archive of images.
     static let imageEntriesMax = 20_000
@@ -21,46 +19,34 @@ actor TarReader {
         _ archive: AsyncThrowingStream<[UInt8], any Error>, keepsLinks: Bool = false,
         entriesMax: Int = TarReader.imageEntriesMax
     ) {
-        iterator = archive.makeAsyncIterator()
-        decoder = TarDecoder(headersMax: entriesMax, entryBytesMax: Self.entryBytesMax)
-        self.keepsLinks = keepsLinks
+        events = BlockingReader(archive) { pipe in
+            var decoder = TarDecoder(entriesMax: entriesMax, entryBytesMax: Self.entryBytesMax)
+            // An empty stream is an empty tree, but not an image.
+            decoder.allowsNoBytes = keepsLinks
+            try decoder.decode(pipe.paced(Compression.remove(from: pipe.read))) { event in
+                switch event {
+                case .data: pipe.write(event)
+                case .skipped(let name): _ = try TarEntry.confined(name)
+                case .entry(let entry): pipe.write(.entry(try entry.confined(keepingSymbolicLinks: keepsLinks)))
+                }
+            }
+        }
     }
 
     /// The next entry; what was not read of the one before is skipped.
     func next() async throws -> TarEntry? {
-        unread = 0
-        while let event = try await nextEvent() {
-            switch event {
-            case .data: continue
-            case .skipped(let name): _ = try TarEntry.confined(name)
-            case .entry(let entry):
-                unread = entry.sizeBytes
-                return try entry.confined(keepingSymbolicLinks: keepsLinks)
-            }
+        while let event = try await events.next() {
+            if case .entry(let entry) = event { return entry }
         }
         return nil
     }
 
-    /// Hands on the current entry's bytes.
-    func read(_ deliver: @Sendable ([UInt8]) async throws -> Void) async throws {
-        while unread > 0, case .data(let bytes) = try await nextEvent() {
+    /// Hands on the bytes of the entry that `next()` returned last.
+    func read(_ entry: TarEntry, to deliver: @Sendable ([UInt8]) async throws -> Void) async throws {
+        var unread = entry.sizeBytes
+        while unread > 0, case .data(let bytes) = try await events.next() {
             unread -= Int64(bytes.count)
             try await deliver(bytes)
         }
-    }
-
-    /// Nil at the end of the stream. What follows the archive's end marker is read too, for gzip's checksum.
-    private func nextEvent() async throws -> TarDecoder.Event? {
-        // Copies of a stream's iterator share its place.
-        var iterator = self.iterator
-        while true {
-            if let event = try decoder.next() { return event }
-            guard let more = try await iterator.next(isolation: self) else { break }
-            decoder.push(more)
-        }
-        // An empty stream is an empty tree, but not an image.
-        if decoder.isWhole && (decoder.hasEnded || decoder.headerCount > 0 || keepsLinks) { return nil }
-        let fault = decoder.headerCount > 0 ? "ends early" : "is not a tar file or ends early"
-        throw SwarmError(.invalidArgument, "the archive \(fault): unexpected EOF")
     }
 }

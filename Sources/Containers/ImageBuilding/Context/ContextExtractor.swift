@@ -1,3 +1,4 @@
+import Archives
 import BuildPlanning
 import ContainerdRuntime
 import Glibc
@@ -9,7 +10,6 @@ import Synchronization
 /// A symbolic link may point anywhere, as in an image. Nothing is written through one.
 final class ContextExtractor: Sendable {
     private struct State {
-        var decoder = TarDecoder(headersMax: 2 * BuildOptions.maximumContextEntries)
         var open: TreeWriter.PendingFile?
         /// The single files that are not complete yet.
         var files: [UInt32: TreeWriter.PendingFile] = [:]
@@ -38,11 +38,21 @@ final class ContextExtractor: Sendable {
     /// An entry whose name was not UTF-8, and so has changed.
     var renamed: String? { state.withLock { $0.renamed } }
 
-    func receive(_ bytes: [UInt8]) throws(SwarmError) {
-        try state.withLock { state throws(SwarmError) in
-            state.receivedBytes += Int64(bytes.count)
-            guard state.receivedBytes <= maximumBytes else { throw BuildOptions.contextTooLarge }
-            for event in try state.decoder.receive(bytes) {
+    /// Unpacks a plain archive. `progress` gets the number of bytes so far.
+    func unpack(_ source: @escaping ByteSource, progress: @escaping (Int) -> Void = { _ in }) throws {
+        var decoder = TarDecoder(entriesMax: 2 * BuildOptions.maximumContextEntries)
+        // Docker's client ends without padding when it adds a Dockerfile from outside the context.
+        decoder.needsPadding = false
+        var total = 0
+        let counted: ByteSource = { [maximumBytes] in
+            guard let bytes = try source() else { return nil }
+            total += bytes.count
+            guard total <= maximumBytes else { throw BuildOptions.contextTooLarge }
+            progress(total)
+            return bytes
+        }
+        try decoder.decode(counted) { event in
+            try state.withLock { state in
                 switch event {
                 case .skipped(let name): _ = try TarEntry.confined(name)
                 case .data(let data): try state.open?.write(data)
@@ -52,6 +62,7 @@ final class ContextExtractor: Sendable {
                 }
             }
         }
+        try state.withLock { try $0.open.take()?.close(isComplete: true) }
     }
 
     func receive(_ events: [ContextEvent]) throws(SwarmError) {
@@ -66,17 +77,6 @@ final class ContextExtractor: Sendable {
                     try state.files[file]?.write(bytes)
                 case .close(let file): try state.files.removeValue(forKey: file)?.close(isComplete: true)
                 }
-            }
-        }
-    }
-
-    func endArchive() throws(SwarmError) {
-        try state.withLock { state throws(SwarmError) in
-            try state.open.take()?.close(isComplete: true)
-            // Docker's client ends without padding when it adds a Dockerfile from outside the context.
-            let padding = [UInt8](repeating: 0, count: Int((512 - state.receivedBytes % 512) % 512))
-            guard (try? state.decoder.receive(padding))?.isEmpty == true, state.decoder.isWhole else {
-                throw SwarmError(.invalidArgument, "the build context is not a tar archive, or it ends early")
             }
         }
     }

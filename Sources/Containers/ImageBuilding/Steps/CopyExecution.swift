@@ -1,3 +1,4 @@
+import Archives
 import BuildPlanning
 import ContainerdRuntime
 import Glibc
@@ -5,11 +6,6 @@ import SwarmCore
 
 /// Gathers the sources of one `COPY` or `ADD`, and puts them into a working container.
 struct CopyExecution {
-    /// How gzip, bzip2, xz and zstd begin.
-    private static let compressions: [[UInt8]] = [
-        [0x1F, 0x8B, 0x08], [0x42, 0x5A, 0x68], [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], [0x28, 0xB5, 0x2F, 0xFD],
-    ]
-
     private struct Archive: Sendable {
         var name: FileName
         /// Leads to its file.
@@ -154,7 +150,8 @@ struct CopyExecution {
     private func unpackAside(_ file: FileSelection) async throws -> Archive? {
         guard file.top.status.st_mode & S_IFMT == S_IFREG else { return nil }
         let path = try file.tree.location(file.path)
-        guard Self.mayBeArchive(try Files.read(file.tree.prefix + path, count: 512, at: 0)) else { return nil }
+        let start = try Files.read(file.tree.prefix + path, count: 512, at: 0)
+        guard Compression(start: start) != nil || TarDecoder.beginsArchive(start) else { return nil }
         // buildah would read wildcards in the file's own name.
         let name = await build.workspace.newName()
         let side = try await build.workspace.container(on: Layers())
@@ -184,13 +181,5 @@ struct CopyExecution {
     private func add(_ archive: Archive, to container: Workspace.Container, at folder: FileTree.Path) async throws {
         let arguments = ["add", "--quiet", "--", container.name, archive.link, "\(FileTree.joined(folder))/"]
         try await build.workspace.command(arguments, isIsolated: true).output(orFail: "cannot unpack \(archive.name)")
-    }
-
-    /// A tar header has its checksum in octal at offset 148.
-    private static func mayBeArchive(_ start: [UInt8]) -> Bool {
-        if compressions.contains(where: start.starts) { return true }
-        guard start.count == 512 else { return false }
-        let sum = (start[..<148] + start[156...]).reduce(8 * 0x20) { $0 + Int($1) }
-        return Int(String(decoding: start[148..<156].filter { $0 > 0x20 }, as: UTF8.self), radix: 8) == sum
     }
 }

@@ -1,3 +1,5 @@
+import Archives
+import HostSystem
 import SwarmClient
 import SwarmCore
 
@@ -44,7 +46,7 @@ extension ContainerVerbs {
         }
         let (status, archive) = try await client.archive(.get, of: container, path)
         guard target != "-" else {
-            return try await receive(archive, of: path) { invocation.console.write(bytes: $0) }
+            return try await download(path) { for try await part in archive { invocation.console.write(bytes: part) } }
         }
         let isFolder = CopyPlace.isFolder(status)
         var (folder, name): (String, String?)
@@ -65,13 +67,11 @@ extension ContainerVerbs {
                     "invalid output path: directory \"\(CopyPlace.absolute(folder))\" does not exist")
             }
         }
-        var (decoder, sink) = (TarDecoder(), TarSink(into: folder, as: name, keepsOwners: invocation.isOn("archive")))
+        var sink = TarSink(into: folder, as: name, keepsOwners: invocation.isOn("archive"))
+        let events = BlockingReader(archive) { try TarDecoder().decode($0.read, to: $0.write) }
         do {
             defer { sink.finish() }
-            try await receive(archive, of: path) { part in
-                for event in try decoder.receive(part) { try sink.receive(event) }
-            }
-            guard decoder.isWhole else { throw CommandFailure("unexpected EOF: the archive of \(path) is incomplete") }
+            try await download(path) { while let event = try await events.next() { try sink.receive(event) } }
         } catch {
             if isFolder { invocation.console.complain("the copy of the directory to \(target) is incomplete") }
             throw error
@@ -81,19 +81,11 @@ extension ContainerVerbs {
     }
 
     /// The daemon can only close the connection when it fails after the response has begun, so the cause is unknown.
-    private static func receive(
-        _ archive: EngineStream, of path: String, _ deliver: ([UInt8]) throws -> Void
-    ) async throws {
-        var parts = archive.makeAsyncIterator()
-        while true {
-            let part: [UInt8]?
-            do { part = try await parts.next() } catch {
-                throw CommandFailure(
-                    "the download of \(path) was interrupted: the daemon or the container's node stopped, lost its "
-                        + "connection or could not read a file. Check the node and copy again")
-            }
-            guard let part else { return }
-            try deliver(part)
+    private static func download(_ path: String, _ receive: () async throws -> Void) async throws {
+        do { try await receive() } catch let error where !(error is SwarmError) {
+            throw CommandFailure(
+                "the download of \(path) was interrupted: the daemon or the container's node stopped, lost its "
+                    + "connection or could not read a file. Check the node and copy again")
         }
     }
 

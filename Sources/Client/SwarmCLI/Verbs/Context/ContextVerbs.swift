@@ -146,7 +146,7 @@ enum ContextVerbs {
         "export", "Export a context to a tar archive", usage: "CONTEXT [FILE|-]", arguments: .between(1...2)
     ) { invocation in
         let name = invocation.arguments[0]
-        let archive = ContextArchive.encode(try EndpointResolver(invocation).context(named: name))
+        let archive = try ContextArchive.encode(EndpointResolver(invocation).context(named: name))
         let path = invocation.arguments.dropFirst().first ?? name + ".dockercontext"
         guard path != "-" else {
             guard !invocation.console.isTerminal else {
