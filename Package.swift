@@ -257,10 +257,10 @@ let systemLibraries: [String: (pkgConfig: String, packages: [String])] = [
     "CSQLite": ("sqlite3", ["libsqlite3-dev"]),
     "CZlib": ("zlib", ["zlib1g-dev"]),
 ]
-/// Debian's package of each stateless library, its name for the linker, and what its static archive needs.
-let statelessLibraries: [String: (package: String, name: String, staticNeeds: [String])] = [
-    "CYAML": ("libyaml-dev", "yaml", []),
-    "CArchive": ("libarchive-dev", "archive", []),
+/// Debian's package of each stateless library, and its name for the linker.
+let statelessLibraries: [String: (package: String, name: String)] = [
+    "CYAML": ("libyaml-dev", "yaml"),
+    "CArchive": ("libarchive-dev", "archive"),
 ]
 /// Folders of targets that hold no sources.
 let excluded: [String: [String]] = [
@@ -298,9 +298,10 @@ func allDependencies(_ names: [String]) -> [Target.Dependency] {
 
 /// The stateless libraries under these modules. Jobs mount `swarmctl` into images that lack them, so it carries them.
 func linkedLibraries(_ names: [String], isStatic: Bool = false) -> [LinkerSetting] {
-    withImports(Set(names)).sorted().compactMap { statelessLibraries[$0] }
-        .flatMap { isStatic ? ([$0.name] + $0.staticNeeds).map { ":lib\($0).a" } : [$0.name] }
-        .map { .linkedLibrary($0) }
+    let libraries = withImports(Set(names)).sorted().compactMap { statelessLibraries[$0]?.name }
+    guard isStatic else { return libraries.map { .linkedLibrary($0) } }
+    // Unless unused code is dropped, libarchive brings all its writers, and libxml2, nettle and more for them.
+    return libraries.map { .linkedLibrary(":lib\($0).a") } + [.unsafeFlags(["-Xlinker", "--gc-sections"])]
 }
 
 /// What the packages at the end of this file depend on, each with one of its products.

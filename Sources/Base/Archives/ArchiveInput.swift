@@ -6,6 +6,8 @@ package typealias ByteSource = () throws -> [UInt8]?
 
 /// A reader of libarchive that pulls its bytes from a source.
 @safe package final class ArchiveInput {
+    private typealias Start = UnsafeMutablePointer<UnsafeRawPointer?>
+
     package let handle: OpaquePointer = unsafe archive_read_new()
     /// Whether libarchive has asked for more than the source had.
     package private(set) var hasEnded = false
@@ -23,11 +25,10 @@ package typealias ByteSource = () throws -> [UInt8]?
 
     /// Reads the first bytes. Returns whether they have one of the formats that the handle supports.
     package func open() throws -> Bool {
-        let read: @convention(c) (OpaquePointer?, UnsafeMutableRawPointer?, UnsafeMutablePointer<UnsafeRawPointer?>?)
-            -> Int = { _, context, start in
-                guard let context = unsafe context else { return -1 }
-                return unsafe Unmanaged<ArchiveInput>.fromOpaque(context).takeUnretainedValue().refill(start)
-            }
+        let read: @convention(c) (OpaquePointer?, UnsafeMutableRawPointer?, Start?) -> Int = { _, context, start in
+            guard let context = unsafe context else { return -1 }
+            return unsafe Unmanaged<ArchiveInput>.fromOpaque(context).takeUnretainedValue().refill(start)
+        }
         let context = unsafe Unmanaged.passUnretained(self).toOpaque()
         return try checked(unsafe archive_read_open(handle, context, nil, read, nil)) == ARCHIVE_OK
     }
@@ -50,7 +51,7 @@ package typealias ByteSource = () throws -> [UInt8]?
         return (status, isPiece ? piece : unsafe Array(UnsafeRawBufferPointer(start: start, count: count)), offset)
     }
 
-    private func refill(_ start: UnsafeMutablePointer<UnsafeRawPointer?>?) -> Int {
+    private func refill(_ start: Start?) -> Int {
         piece = []
         while piece.isEmpty, !hasEnded, failure == nil {
             do { if let more = try source() { piece = more } else { hasEnded = true } } catch { failure = error }

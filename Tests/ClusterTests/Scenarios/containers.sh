@@ -231,6 +231,7 @@ eventually 20 "the same columns from both clients" same_top
 is "what is exported" "$(one export flags | tar -t | sort)" "$(ctl export flags | tar -t | sort)"
 ctl save -o "$CLUSTER_DIR/image.tar" busybox:latest
 tar -tf "$CLUSTER_DIR/image.tar" | finds -x manifest.json || fail "no manifest in a saved image"
+is "a compressed archive of images" "Loaded image: busybox:latest" "$(zstd -c "$CLUSTER_DIR/image.tar" | one load)"
 refused 'must be a regular file' ctl save -o /dev/null busybox:latest
 one rm -fv flags >/dev/null
 "$SWARM_BIN/swarmctl" --host "$(cluster sock 1)" run --name told busybox:latest \
@@ -251,6 +252,15 @@ one create --name still busybox:latest true >/dev/null
 one cp /tmp/cp.$$ still:/in
 one cp still:/in /tmp/back.$$
 is "in and out of a container that does not run" copied "$(cat /tmp/back.$$)"
+# Both spellings of an accented letter, in a name and a target that are too long for a plain header.
+long=$(printf 'e\xcc\x81\xc3\xa9%.0s' {1..30})
+mkdir "$CLUSTER_DIR/names"
+ln -s "$long" "$CLUSTER_DIR/names/$long"
+for copier in one ctl; do
+  $copier cp "$CLUSTER_DIR/names" "still:/$copier"
+  $copier cp "still:/$copier" "$CLUSTER_DIR/$copier"
+  is "a long name that is not ASCII, by $copier" "$long" "$(readlink "$CLUSTER_DIR/$copier/$long")"
+done
 refused 'Could not find the file /nope in container' one cp still:/nope /tmp/
 one rm still >/dev/null
 rm -rf /tmp/cp.$$ /tmp/tree.$$ /tmp/back.$$

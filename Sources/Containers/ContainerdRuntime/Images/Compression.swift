@@ -37,7 +37,9 @@ package enum Compression: CaseIterable {
     }
 
     /// Takes one compression off a tar archive, if it has one.
-    package static func remove(from source: @escaping ByteSource, among formats: [Self] = allCases) throws -> ByteSource {
+    package static func remove(
+        from source: @escaping ByteSource, among formats: [Self] = allCases
+    ) throws -> ByteSource {
         var start: [UInt8] = []
         while start.count < 512, let more = try source() { start += more }
         var unread: [UInt8]? = start
