@@ -1,5 +1,6 @@
 import Archives
 import FoundationEssentials
+import HostSystem
 import LogDrivers
 import SwarmCore
 import Testing
