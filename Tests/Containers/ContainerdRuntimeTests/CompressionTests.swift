@@ -80,7 +80,8 @@ struct CompressionTests {
         #expect(try unpack(packed, piece: 1) == text)
         #expect(try unpack(packed + packed, piece: 4096) == text + text)
         for length in 6..<packed.count {
-            #expect(throws: SwarmError.self, "\(length)") { try unpack(Array(packed.prefix(length)), piece: 7) }
+            let error = #expect(throws: SwarmError.self) { try unpack(Array(packed.prefix(length)), piece: 7) }
+            #expect(error?.message == Compression.truncated.message, "\(length)")
         }
         var damaged = packed
         damaged[packed.count - 3] ^= 1

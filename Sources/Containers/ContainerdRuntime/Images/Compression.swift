@@ -65,10 +65,10 @@ package enum Compression: CaseIterable {
         unsafe archive_read_support_format_raw(input.handle)
         var header: OpaquePointer?
         guard try input.open(), try input.checked(unsafe archive_read_next_header(input.handle, &header)) == ARCHIVE_OK
-        else { throw fault(input.reason) }
+        else { throw input.hasEnded ? truncated : fault(nil) }
         return {
             let (status, bytes, offset) = try input.block()
-            guard status >= ARCHIVE_OK else { throw fault(input.reason) }
+            guard status >= ARCHIVE_OK else { throw input.hasEnded ? truncated : fault(input.reason) }
             guard code != ARCHIVE_FILTER_XZ || offset + Int64(bytes.count) <= xzBytesMax else {
                 throw SwarmError(
                     .invalidArgument, "the xz archive unpacks to more than \(xzBytesMax >> 20) MiB: use gzip or zstd")
@@ -76,6 +76,8 @@ package enum Compression: CaseIterable {
             return status == ARCHIVE_EOF ? nil : bytes
         }
     }
+
+    static let truncated = SwarmError(.invalidArgument, "the compressed archive ends early: unexpected EOF")
 
     static func fault(_ cause: String?) -> SwarmError {
         SwarmError(.invalidArgument, "the compressed archive is damaged", cause: cause)

@@ -39,9 +39,7 @@ import SwarmCore
                 guard input.first == Self.firstMagicByte else { return nil }
                 unsafe inflateReset(stream)
             }
-            guard !input.isEmpty else {
-                throw SwarmError(.invalidArgument, "the compressed archive ends early: unexpected EOF")
-            }
+            guard !input.isEmpty else { throw Compression.truncated }
             let (output, status) = step()
             switch status {
             case Z_STREAM_END, Z_OK, Z_BUF_ERROR: isInMember = status != Z_STREAM_END
