@@ -95,6 +95,9 @@ END
 BEGIN("edge-actions.js")
 #embed "Page/edge-actions.js"
 END
+BEGIN("escapes.js")
+#embed "Page/escapes.js"
+END
 BEGIN("event-text.js")
 #embed "Page/event-text.js"
 END
@@ -145,6 +148,9 @@ BEGIN("job-graph.js")
 END
 BEGIN("jobs-view.js")
 #embed "Page/jobs-view.js"
+END
+BEGIN("library.js")
+#embed "Page/library.js"
 END
 BEGIN("log-buffer.js")
 #embed "Page/log-buffer.js"
@@ -323,26 +329,11 @@ END
 BEGIN("tasks.js")
 #embed "Page/tasks.js"
 END
-BEGIN("terminal-emulator.js")
-#embed "Page/terminal-emulator.js"
-END
-BEGIN("terminal-keys.js")
-#embed "Page/terminal-keys.js"
-END
-BEGIN("terminal-parser.js")
-#embed "Page/terminal-parser.js"
-END
-BEGIN("terminal-renderer.js")
-#embed "Page/terminal-renderer.js"
-END
-BEGIN("terminal-screen.js")
-#embed "Page/terminal-screen.js"
+BEGIN("terminal-library.js")
+#embed "Page/terminal-library.js"
 END
 BEGIN("terminal-session.js")
 #embed "Page/terminal-session.js"
-END
-BEGIN("terminal-style.js")
-#embed "Page/terminal-style.js"
 END
 BEGIN("terminal-view.js")
 #embed "Page/terminal-view.js"

@@ -50,12 +50,22 @@ import Testing
         #expect(await ask("/", method: .POST).status == .methodNotAllowed)
     }
 
-    @Test func `the editor's library is whole or empty, and only its two files are served`() async throws {
-        let folder = FileManager.default.temporaryDirectory.path + "/codemirror-\(UInt64.random(in: 0...UInt64.max))"
-        try FileManager.default.createDirectory(atPath: folder + "/lib", withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        try "1".write(toFile: folder + "/lib/codemirror.js", atomically: false, encoding: .utf8)
-        #expect(EditorLibrary.files(in: folder) == ["codemirror.js": "", "codemirror.css": ""])
+    @Test func `a library is whole or empty, and only its two files are served`() async throws {
+        let share = FileManager.default.temporaryDirectory.path + "/libraries-\(UInt64.random(in: 0...UInt64.max))"
+        defer { try? FileManager.default.removeItem(atPath: share) }
+        func write(_ text: String, _ folder: String, _ name: String) throws {
+            try FileManager.default.createDirectory(atPath: share + folder, withIntermediateDirectories: true)
+            try text.write(toFile: share + folder + name, atomically: false, encoding: .utf8)
+        }
+        try write("1", "/javascript/codemirror/lib/", "codemirror.js")
+        try write("2 // end", "/nodejs/xterm/lib/ui/", "a.js")
+        try write("3", "/nodejs/xterm/lib/ui/", "a.test.js")
+        var expected = ["codemirror.js": "", "codemirror.css": "", "xterm.js": "", "xterm.css": ""]
+        #expect(PageLibraries.files(in: share) == expected)
+        try write("4", "/nodejs/xterm/css/", "xterm.css")
+        expected["xterm.js"] = "export default {\n\"/xterm/lib/ui/a.js\"(module, exports, require) {\n2 // end\n},\n};"
+        expected["xterm.css"] = "4"
+        #expect(PageLibraries.files(in: share) == expected)
         #expect(await ask("/codemirror.js").headers["content-type"] == ["text/javascript; charset=utf-8"])
         #expect(await ask("/codemirror/lib/codemirror.js").status == .accepted)
     }

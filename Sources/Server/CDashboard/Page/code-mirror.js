@@ -2,6 +2,7 @@
 import { get } from "./api.js";
 import { codeEditor } from "./code-editor.js";
 import { h } from "./dom.js";
+import { loadLibrary } from "./library.js";
 import { complete, indentationAfter } from "./yaml-completion.js";
 
 /** @typedef {import("./code-editor.js").Editor} Editor */
@@ -9,8 +10,6 @@ import { complete, indentationAfter } from "./yaml-completion.js";
 /** The browser's search finds only the lines that are drawn. Drawing more than these makes typing slow. */
 const drawnLinesMax = 500;
 
-/** @type {Promise<unknown> | undefined} */
-let loading;
 /** @type {any} CodeMirror, once it has loaded with its style sheet. */
 let library;
 /** @type {any} */
@@ -22,12 +21,7 @@ for (const type of ["keydown", "keyup", "pointerdown"]) {
 
 /** Never fails. Without the package libjs-codemirror, the manager serves empty files. */
 export async function loadEditor() {
-  loading ??= Promise.all([
-    import("./codemirror.js"),
-    new Promise((onload, onerror) =>
-      document.head.prepend(h("link", { rel: "stylesheet", href: "codemirror.css", onload, onerror }))),
-  ]).then(() => (library = Reflect.get(globalThis, "CodeMirror")), () => {});
-  await loading;
+  await loadLibrary("codemirror").then(() => (library = Reflect.get(globalThis, "CodeMirror")), () => {});
   if (library && !schema) get("/swarmd/stack-schema").then((answer) => (schema = answer), () => {});
 }
 

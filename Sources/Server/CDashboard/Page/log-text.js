@@ -1,12 +1,26 @@
 // Turns a log line into text that is safe to show. Colours are kept, and every other escape sequence is dropped.
-import { TerminalParser } from "./terminal-parser.js";
-import { PLAIN, restyle } from "./terminal-style.js";
+import { SEQUENCE } from "./escapes.js";
+import { visible } from "./record-cells.js";
 
 /** @typedef {{text: string, colour: number | null, isBold: boolean, isMatch?: boolean}} Run */
 
 /** A line changes its colour at most so often, and has at most so many highlighted matches. */
 const RUNS_MAX = 100;
 const SPECIAL = /[^\P{Cc}\t]|\p{Bidi_Control}/u;
+
+/** @param {{colour: number | null, isBold: boolean}} style @param {string} parameters Those of the command "m". */
+function restyle(style, parameters) {
+  const rest = parameters.split(";");
+  while (rest.length > 0) {
+    const [code, ...parts] = rest.splice(0, 1)[0].split(":").map(Number);
+    // A colour follows after colons, or as further parameters. Only the theme's 16 are shown.
+    if ([38, 48, 58].includes(code) && !parts.length) parts.push(...rest.splice(0, +rest[0] === 2 ? 4 : 2).map(Number));
+    if (code === 0 || code === 1 || code === 22) style.isBold = code === 1;
+    if (code === 0 || code === 38 || code === 39) style.colour = parts[0] === 5 && parts[1] < 16 ? parts[1] : null;
+    if (code >= 30 && code <= 37) style.colour = code - 30;
+    if (code >= 90 && code <= 97) style.colour = code - 82;
+  }
+}
 
 /**
  * A line cannot hide text: backgrounds and concealment are ignored, and control characters become visible symbols.
@@ -17,24 +31,16 @@ export function runsOf(raw) {
   if (!SPECIAL.test(raw)) return [{ text: raw, colour: null, isBold: false }];
   /** @type {Run[]} */
   const runs = [];
-  let style = PLAIN;
-  /** @param {string} text */
-  const add = (text) => {
-    const colour = typeof style.foreground === "number" ? style.foreground : null;
+  const style = { colour: null, isBold: false };
+  // A title or a link is discarded up to its terminator. Without one, the rest of the line would vanish.
+  raw.replace(/\x1b(?=[\]PX^_][^\x07\x1b]*$)/, "\u241b").split(SEQUENCE).forEach((part, index) => {
+    if (index % 2 === 1) return /^.\[[\d:;]*m$/.test(part) && restyle(style, part.slice(2, -1));
+    const text = part.replace(new RegExp(SPECIAL, "gu"), visible);
     const last = runs.at(-1);
-    if (last && (runs.length >= RUNS_MAX || (last.colour === colour && last.isBold === style.bold))) last.text += text;
-    else runs.push({ text, colour, isBold: style.bold });
-  };
-  const parser = new TerminalParser({
-    print: (character) => add(SPECIAL.test(character) ? "\ufffd" : character),
-    control: (code) => add(code === 0x09 ? "\t" : String.fromCharCode(0x2400 + code)),
-    escape: () => {},
-    command: (name, parameters) => {
-      if (name === "m") style = restyle(style, parameters);
-    },
+    const isSame = last?.colour === style.colour && last?.isBold === style.isBold;
+    if (last && (isSame || runs.length >= RUNS_MAX)) last.text += text;
+    else if (text) runs.push({ text, ...style });
   });
-  // The parser discards a title or a link up to its terminator. Without one, the rest of the line would vanish.
-  parser.write(raw.replace(/\x1b(?=[\]PX^_][^\x07\x1b]*$)/, "\u241b"));
   return runs;
 }
 

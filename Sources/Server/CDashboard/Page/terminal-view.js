@@ -6,14 +6,18 @@ import { h, keep, patch } from "./dom.js";
 import { capitalize, errorCause, image } from "./format.js";
 import { links, nodeName, taskName } from "./model.js";
 import { store } from "./store.js";
+import { makeTerminal } from "./terminal-library.js";
 import { TerminalSession } from "./terminal-session.js";
 import { TerminalWidget } from "./terminal-widget.js";
 
 /** @typedef {import("./store.js").Task} Task */
 
 const SHELL = ["sh", "-c", "if command -v bash >/dev/null; then exec bash; else exec sh; fi"];
-/** The keys that a phone's keyboard lacks, with their labels. */
-const TOUCH_KEYS = { Escape: "Esc", Tab: "Tab", ArrowLeft: "←", ArrowDown: "↓", ArrowUp: "↑", ArrowRight: "→" };
+/** The keys that a phone's keyboard lacks, with their labels and key codes. */
+const TOUCH_KEYS = /** @type {const} */ ([
+  ["Escape", "Esc", 27], ["Tab", "Tab", 9], ["ArrowLeft", "←", 37], ["ArrowDown", "↓", 40], ["ArrowUp", "↑", 38],
+  ["ArrowRight", "→", 39],
+]);
 const BADGES = /** @type {const} */ ({
   connecting: ["busy", "Connecting"], open: ["ok", "Connected"], exited: ["idle", "Closed"], failed: ["bad", "Failed"],
 });
@@ -44,9 +48,7 @@ class TerminalPage {
   #start(command) {
     this.#session = undefined;
     this.#refresh();
-    this.#widget.fit();
-    this.#widget.clear();
-    this.#widget.focus();
+    this.#widget.start();
     this.#session = new TerminalSession({
       container: this.#task.ContainerID ?? "", command: command.match(/\S+/g) ?? SHELL, size: this.#widget.size,
       onOutput: (bytes) => this.#widget.write(bytes), onChange: () => this.#refresh(),
@@ -93,8 +95,7 @@ class TerminalPage {
     });
     return h("div.terminal-keys",
       key("Ctrl", () => (widget.holdsControl = !widget.holdsControl), { "aria-pressed": widget.holdsControl }),
-      Object.entries(TOUCH_KEYS).map(([name, label]) =>
-        key(label, () => widget.press({ key: name }), { "aria-label": name })));
+      TOUCH_KEYS.map(([name, label, code]) => key(label, () => widget.press(code), { "aria-label": name })));
   }
 
   /** @returns {import("./dom.js").Child} */
@@ -133,6 +134,11 @@ function crumbsOf(task) {
 /** @param {HTMLElement} root @param {import("./router.js").ViewContext} view */
 export function mount(root, view) {
   const task = store.tasks.get(view.params.id);
+  if (!makeTerminal) {
+    const text = "Run apt install node-xterm on this manager, restart swarmd there, and reload the page.";
+    return patch(root, pageHeader({ title: "Terminal", crumbs: task && crumbsOf(task) }),
+      card({}, emptyState({ icon: "terminal", title: "The terminal needs the package node-xterm", text })));
+  }
   if (task?.ContainerID && (task.State === "running" || task.State === "starting")) {
     view.setTitle(`Terminal in ${taskName(task)}`);
     root.classList.add("fill");

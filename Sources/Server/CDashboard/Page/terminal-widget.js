@@ -1,124 +1,124 @@
-// A terminal on the page: it fits the screen to its element, draws it, and takes keys and pasted text.
+// A terminal on the page: it fits xterm.js to its element, and decides which keys and pasted text the task gets.
 import { h } from "./dom.js";
-import { paced } from "./pacing.js";
-import { Emulator } from "./terminal-emulator.js";
-import { encodeKey, encodePaste } from "./terminal-keys.js";
-import { TerminalRenderer } from "./terminal-renderer.js";
+import { OutputFilter } from "./escapes.js";
+import { makeTerminal } from "./terminal-library.js";
 
 /** @typedef {import("./terminal-session.js").Size} Size */
 
 const SIZE_MIN = { rows: 2, columns: 10 };
-const SAMPLE = "0".repeat(50);
+/** xterm.js rounds a cell's width down to whole pixels. At this size, the usual fonts are 8 pixels wide. */
+const FONT_SIZE = 13.4;
+const SCROLLBAR_WIDTH = 15;
 
 export class TerminalWidget {
   /** @type {Size} */
   size = { rows: 24, columns: 80 };
   /** Whether the next typed letter counts as pressed with Ctrl, for keyboards that have no such key. */
   holdsControl = false;
-  #rows = h("div.terminal-rows");
-  #scroller = h("div.terminal-scroller", { tabindex: -1, role: "log", "aria-label": "Terminal output" }, this.#rows);
-  #sample = h("span.terminal-sample", { "aria-hidden": true }, SAMPLE);
-  /** Input methods and on-screen keyboards need a real text field. */
-  #input = h("textarea.terminal-input", {
-    "aria-label": "Terminal input. Press Shift+Tab to leave.", autocapitalize: "off", autocomplete: "off",
-    autocorrect: "off", spellcheck: "false",
-  });
   /** @type {HTMLElement} */
-  element = h("div.terminal", this.#input, this.#scroller, this.#sample);
-  #renderer = new TerminalRenderer(this.#rows);
-  #drawSoon = paced(() => {
-    const { scrollHeight, scrollTop, clientHeight } = this.#scroller;
-    this.#renderer.draw(this.#emulator);
-    if (scrollHeight - scrollTop - clientHeight < this.#sample.offsetHeight) this.#scrollToEnd();
-  });
-  #emulator;
+  element = h("div.terminal-host");
+  #filter = new OutputFilter();
+  /** @type {any} */
+  #terminal;
+  /** @type {(text: string) => void} */
+  #write = () => {};
   #onInput;
 
   /** @param {{signal: AbortSignal, onInput: (text: string) => void, onResize: (size: Size) => void}} options */
   constructor({ signal, onInput, onResize }) {
     this.#onInput = onInput;
-    this.#emulator = new Emulator(this.size.rows, this.size.columns, onInput);
-    this.element.addEventListener("keydown", (event) => this.#keyDown(event));
     this.element.addEventListener("paste", (event) => {
-      event.preventDefault();
-      this.#type(encodePaste(event.clipboardData?.getData("text/plain") ?? "", this.#emulator.modes.bracketedPaste));
+      event.stopPropagation();
+      const { bracketedPasteMode } = this.#terminal.modes ?? this.#terminal._core;
+      this.#insert(event, event.clipboardData?.getData("text/plain") ?? "", bracketedPasteMode);
+    }, true);
+    // xterm.js takes the keys that are pressed, but misses the text of on-screen keyboards.
+    this.element.addEventListener("keypress", (event) => event.preventDefault());
+    this.element.addEventListener("beforeinput", (event) => {
+      if (event.inputType === "insertText") this.#insert(event, event.data ?? "", false);
     });
-    // A drag selects text, and must keep the focus for copying.
-    this.element.addEventListener("click", () => getSelection()?.isCollapsed && this.focus());
-    this.#input.addEventListener("input", (event) => event.isComposing || this.#takeText());
-    this.#input.addEventListener("compositionend", () => this.#takeText());
-    const observer = new ResizeObserver(() => this.fit() && onResize(this.size));
+    this.element.addEventListener("keydown", (event) => event.metaKey || event.stopPropagation());
+    const observer = new ResizeObserver(() => this.#fit() && onResize(this.size));
     observer.observe(this.element);
-    signal.addEventListener("abort", () => observer.disconnect());
+    signal.addEventListener("abort", () => {
+      observer.disconnect();
+      // The public method of version 5 first returns to the renderer that needs inline styles.
+      this.#terminal?._core.dispose();
+    });
+  }
+
+  /** Starts with an empty screen, and takes the focus. The element must be in the page. */
+  start() {
+    if (!this.#terminal) this.#open();
+    this.#filter = new OutputFilter();
+    this.#write("\x1bc\x1b[?25h");
+    this.#fit();
+    this.focus();
   }
 
   focus() {
-    this.#input.focus({ preventScroll: true });
-  }
-
-  /** @returns {boolean} Whether the size has changed. */
-  fit() {
-    const sample = this.#sample.getBoundingClientRect();
-    if (sample.width === 0) return false;
-    const rows = Math.max(SIZE_MIN.rows, Math.floor(this.#scroller.clientHeight / sample.height));
-    const columns = Math.max(SIZE_MIN.columns, Math.floor(this.#scroller.clientWidth / (sample.width / SAMPLE.length)));
-    // The rest of the height goes below the last row, so that the first row is not cut when scrolled to the end.
-    this.#rows.style.paddingBottom = `${Math.max(0, this.#scroller.clientHeight - rows * sample.height)}px`;
-    if (rows === this.size.rows && columns === this.size.columns) return false;
-    this.size = { rows, columns };
-    this.#emulator.screen.resize(rows, columns);
-    this.#renderer.draw(this.#emulator);
-    this.#scrollToEnd();
-    return true;
-  }
-
-  /** Starts with an empty screen. */
-  clear() {
-    this.#emulator = new Emulator(this.size.rows, this.size.columns, this.#onInput);
-    this.#renderer.draw(this.#emulator);
+    this.#terminal.textarea.focus({ preventScroll: true });
   }
 
   /** @param {Uint8Array} bytes */
   write(bytes) {
-    this.#emulator.write(bytes);
-    this.#drawSoon();
+    this.#write(this.#filter.pass(bytes, this.#terminal));
   }
 
-  /** @param {import("./terminal-keys.js").Key} key @returns {boolean} Whether the terminal takes this key. */
-  press(key) {
-    const text = encodeKey(key, this.#emulator.modes.applicationKeys);
-    if (text !== null) this.#type(text);
-    return text !== null;
+  /** @param {number} keyCode */
+  press(keyCode) {
+    const { textarea } = this.#terminal;
+    for (const type of ["keydown", "keyup"]) textarea.dispatchEvent(new KeyboardEvent(type, { keyCode }));
   }
 
-  /** @param {KeyboardEvent} event */
-  #keyDown(event) {
-    if (event.isComposing) return;
-    const isCopy = event.ctrlKey && event.key === "c" && event.target !== this.#input && !getSelection()?.isCollapsed;
-    if (isCopy || event.metaKey || ["Control", "Shift", "Alt"].includes(event.key)) return;
-    this.focus();
-    event.stopPropagation();
-    if (event.shiftKey && (event.key === "PageUp" || event.key === "PageDown")) {
-      this.#scroller.scrollBy(0, this.#scroller.clientHeight * (event.key === "PageUp" ? -1 : 1));
-      event.preventDefault();
-    } else if (this.press(event)) event.preventDefault();
+  #open() {
+    const { fontFamily, color, backgroundColor } = getComputedStyle(this.element);
+    const theme = { foreground: color, cursor: color, background: backgroundColor };
+    const options = {
+      fontFamily, fontSize: FONT_SIZE, lineHeight: 1.15, theme, scrollback: 2000, screenReaderMode: true,
+    };
+    const { terminal, write } = makeTerminal(options, (text) => this.#send(text));
+    this.#terminal = terminal;
+    this.#write = write;
+    terminal.open(this.element);
+    terminal.element.removeAttribute("tabindex");
+    terminal.textarea.ariaLabel = "Terminal input. Press Shift+Tab to leave.";
+    // The browser keeps the keys that move the focus out, paste and copy.
+    terminal.attachCustomKeyEventHandler((/** @type {KeyboardEvent} */ { key, shiftKey, ctrlKey, altKey }) => {
+      const isClipboard = ctrlKey && !altKey && (key === "v" || (key === "c" && terminal.hasSelection()));
+      return !isClipboard && !(shiftKey && key === "Tab");
+    });
   }
 
-  #takeText() {
-    const text = this.#input.value;
-    this.#input.value = "";
-    if (!text || (this.holdsControl && this.press({ key: text, ctrlKey: true }))) return;
-    this.#type(encodePaste(text, false));
+  /** @returns {boolean} Whether the size has changed. */
+  #fit() {
+    const screen = this.element.querySelector(".xterm-screen");
+    if (!screen?.clientWidth) return false;
+    const { clientWidth, clientHeight } = this.element;
+    const rows = Math.max(SIZE_MIN.rows, Math.floor(clientHeight * this.size.rows / screen.clientHeight));
+    const fitting = Math.floor((clientWidth - SCROLLBAR_WIDTH) * this.size.columns / screen.clientWidth);
+    const columns = Math.max(SIZE_MIN.columns, fitting);
+    if (rows === this.size.rows && columns === this.size.columns) return false;
+    this.size = { rows, columns };
+    this.#terminal.resize(columns, rows);
+    return true;
+  }
+
+  /**
+   * Control characters are dropped, so that pasted text cannot end the bracket or act as keys.
+   * @param {Event} event @param {string} text @param {boolean} isBracketed
+   */
+  #insert(event, text, isBracketed) {
+    event.preventDefault();
+    const typed = text.replace(/\r?\n/g, "\r").replace(/[^\P{Cc}\t\r]/gu, "");
+    this.#send(isBracketed ? `\x1b[200~${typed}\x1b[201~` : typed);
+    this.#terminal.scrollToBottom();
   }
 
   /** @param {string} text */
-  #type(text) {
+  #send(text) {
+    const isControl = this.holdsControl && /^[a-z@[\\\]^_ ]$/i.test(text);
     this.holdsControl = false;
-    this.#onInput(text);
-    this.#scrollToEnd();
-  }
-
-  #scrollToEnd() {
-    this.#scroller.scrollTop = this.#scroller.scrollHeight;
+    this.#onInput(isControl ? String.fromCharCode(text.charCodeAt(0) & 0x1f) : text);
   }
 }

@@ -41,7 +41,7 @@ package struct DashboardSite: Frontend {
     /// `files` has the texts by name. `publicOrigin` is where users reach the listener, such as through a proxy.
     package init(files: [String: String], usesTLS: Bool, publicOrigin: SiteOrigin?) {
         (self.usesTLS, self.publicOrigin) = (usesTLS, publicOrigin)
-        for (name, text) in files.merging(EditorLibrary.files(), uniquingKeysWith: { own, _ in own }) {
+        for (name, text) in files.merging(PageLibraries.files(), uniquingKeysWith: { own, _ in own }) {
             let type = Self.contentTypes[name.split(separator: ".").last ?? ""] ?? "text/plain"
             self.files["/" + name] = File(
                 content: ByteBuffer(string: text), type: type + "; charset=utf-8",

@@ -3,7 +3,6 @@
 import http.server
 import itertools
 import json
-import re
 import sys
 import threading
 import time
@@ -12,12 +11,12 @@ from pathlib import Path
 import cluster_pages
 import forms
 import kept_sign_in
-from chromium import CONTROL, ENTER, ESCAPE, SHIFT, TAB, wait
+import terminal
+from chromium import ENTER, wait
 from editor import check_editor
 from harness import HERE, MARKUP, ROOT, SITE, browser, check_page, cluster, ctl, go, running_task, sign_in, token
 from settings import check_settings
 
-ROWS = ".terminal-rows > div"
 WEB_SCRIPT = r"""
 printf '%s\n' "$MARKUP"
 printf '\033]0;title\007\033[2J\033[31mred\033[0m and\rplain\n'
@@ -146,58 +145,12 @@ def test_log_search():
     ctl("service", "rm", "haystack")
 
 
-def see_row(text):
-    wait(f"the terminal's row {text!r}", lambda: text in [row.rstrip() for row in browser.texts(ROWS)])
-
-
-def enter(command, output):
-    """Waits for the next prompt too, because the shell echoes early input in the middle of the output."""
-    browser.insert(command + ENTER)
-    see_row(output)
-    see_prompt()
-
-
-def see_prompt():
-    wait("a prompt", lambda: re.search(r"# *$", "".join(browser.texts(ROWS))))
-
-
 def test_terminal():
-    go(f"#/tasks/{running_task('shop_web', 1)}", "task")
-    browser.click("[data-action=terminal]")
-    browser.see("[data-terminal=open]")
-    see_prompt()
-    enter('echo "slot $SLOT $MARKUP"', f"slot 1 {MARKUP}")
-    enter(r"printf '\033[1;32m\346\227\245\303\251\033[0m\n'", "日é")
-    assert browser.texts(".terminal-wide.ansi-bold") == ["日"]
+    terminal.check_all()
 
-    size = "return document.querySelector('[data-size]').dataset.size"
-    before = browser.run(size)
-    enter("stty size", before)
-    browser.command("/window/rect", {"width": 1100, "height": 700})
-    wait("the terminal's new size", lambda: browser.run(size) != before)
-    enter(f'while [ "$(stty size)" = "{before}" ]; do sleep 0.1; done; stty size', browser.run(size))
-    browser.insert("sh -c 'echo waiting; exec sleep 999'" + ENTER)
-    see_row("waiting")
-    browser.type("c", holding=CONTROL)
-    see_prompt()
 
-    browser.insert("vi /tmp/note" + ENTER)
-    see_row("~")
-    assert f"slot 1 {MARKUP}" not in browser.texts(ROWS)
-    browser.type("iedited")
-    see_row("edited")
-    browser.type(ESCAPE)
-    browser.see(ROWS, "- /tmp/note [Modified]")
-    browser.type(":wq" + ENTER)
-    see_row(f"slot 1 {MARKUP}")
-    see_prompt()
-    enter("tr a-z A-Z </tmp/note", "EDITED")
-
-    browser.type(TAB, holding=SHIFT)
-    assert browser.run("return document.activeElement.dataset.action") == "close"
-    browser.click(".terminal")
-    browser.type("exit 3" + ENTER)
-    browser.see(".terminal-ending", "exited with status 3")
+def test_terminal_of_other_systems():
+    terminal.check_other_systems()
 
 
 def test_map():

@@ -45,6 +45,11 @@ export default {
     equal(plain("a\rb\bc\u202ed\te"), "a␍b␈c\ufffdd\te");
     equal(plain("a\x1b]0;no end"), "a␛]0;no end");
   },
+  "a line keeps bold text and the theme's colours"() {
+    const runs = runsOf("\x1b[1;31ma\x1b[22;38;5;9;104mb\x1b[38:2::1:2:3mc\x1b[92;48;2;1;31;0md\x1b[me");
+    equal(runs.map((run) => [run.text, run.colour, run.isBold]),
+      [["a", 1, true], ["b", 9, false], ["c", null, false], ["d", 10, false], ["e", null, false]]);
+  },
   "a match is literal, and may span colours"() {
     const runs = highlight(runsOf("a.\x1b[31mB axb"), searchPattern("A.b"));
     equal(runs.map((run) => [run.text, run.colour, run.isMatch]),
