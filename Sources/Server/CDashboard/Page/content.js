@@ -13,6 +13,9 @@ export function fromBytes(bytes) {
   return btoa(binary);
 }
 
+/** @param {string} data @returns {Uint8Array} */
+export const toBytes = (data) => Uint8Array.from(atob(data), (character) => character.charCodeAt(0));
+
 /** Letters and digits need no quoting in an address or a shell. @returns {string} */
 export const randomPassword = () =>
   fromBytes(crypto.getRandomValues(new Uint8Array(48))).replace(/\W/g, "").slice(0, 32);
@@ -26,7 +29,7 @@ export const sizeOf = (data) => (data.length / 4) * 3 - (data.endsWith("==") ? 2
 /** @param {string} data @returns {string | undefined} Undefined if it is binary, or too long to show. */
 export function toText(data) {
   if (sizeOf(data) > editableBytesMax) return undefined;
-  const bytes = Uint8Array.from(atob(data), (character) => character.charCodeAt(0));
+  const bytes = toBytes(data);
   try {
     return bytes.includes(0) ? undefined : new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {

@@ -1,5 +1,5 @@
 // Takes the passwords that are written into a stack file out of its stored draft. They are known only by their look.
-import { fromText, toText } from "./content.js";
+import { fromText, toBytes, toText } from "./content.js";
 
 const secretName = /(PASS|SECRET|TOKEN|_KEY|[Pp]assword|PASSWORD|PASSWD|_PWD)$/;
 /** NAME: VALUE or NAME=VALUE, with their opening quotes. */
@@ -71,8 +71,7 @@ export function withoutPasswords(data, deployed) {
  */
 export function withPasswords(data, deployed) {
   const [known, variables] = [passwordsIn(deployed), new Set()];
-  const text = new TextDecoder("utf-8", { ignoreBOM: true })
-    .decode(Uint8Array.from(atob(data), (character) => character.charCodeAt(0)));
+  const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(toBytes(data));
   const filled = text.replace(gap, (_, name, index) =>
     known[index] ?? (variables.add(name), `\${${name}:?the draft did not keep this password}`));
   return { data: filled === text ? data : fromText(filled), variables: [...variables] };

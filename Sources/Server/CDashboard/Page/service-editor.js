@@ -2,6 +2,7 @@
 import { actionButton, report } from "./actions.js";
 import { get, getExact, post } from "./api.js";
 import { button, changeList, notice } from "./components.js";
+import { verbatim } from "./content.js";
 import { confirmAction, toast } from "./dialogs.js";
 import { h } from "./dom.js";
 import { capitalize } from "./format.js";
@@ -15,8 +16,6 @@ import { store } from "./store.js";
 /** @typedef {import("./spec-edit.js").Edit} Edit */
 /** @typedef {import("./spec-edit.js").Variable} Variable */
 /** @typedef {import("./store.js").Service} Service */
-
-const verbatim = { spellcheck: "false", autocomplete: "off", autocapitalize: "off", autocorrect: "off" };
 
 /** The properties of a field that edits `object[name]`. @param {any} object @param {string} name */
 function bound(object, name) {
