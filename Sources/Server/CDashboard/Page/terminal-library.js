@@ -48,12 +48,20 @@ function version3(load) {
       buffer.y = Math.max(0, Math.min(buffer.y, rows - 1));
     };
   }
+  // The hidden alternate screen misses a resize, and later lacks rows.
+  const buffers = load("/xterm/lib/BufferSet.js").BufferSet.prototype;
+  const { activateAltBuffer } = buffers;
+  buffers.activateAltBuffer = function () {
+    if (this.active !== this.alt) this.alt.clear();
+    activateAltBuffer.call(this);
+  };
   const widths = load("/xterm/lib/CharWidth.js");
   const { wcwidth } = widths;
   widths.wcwidth = (/** @type {number} */ code) =>
     (code > 0xff && /(?!\p{RI})\p{Emoji_Presentation}/u.test(String.fromCodePoint(code)) ? 2 : wcwidth(code));
   return (options, onData) => {
-    const terminal = new (load("/xterm/lib/xterm.js"))(options);
+    // Its cache of glyphs cuts off their tops.
+    const terminal = new (load("/xterm/lib/xterm.js"))({ ...options, experimentalCharAtlas: "none" });
     terminal.on("data", onData);
     return { terminal, write(text) {
       terminal._core.writeBuffer.push(text);

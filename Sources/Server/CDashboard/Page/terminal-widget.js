@@ -75,7 +75,7 @@ export class TerminalWidget {
     const { fontFamily, color, backgroundColor } = getComputedStyle(this.element);
     const theme = { foreground: color, cursor: color, background: backgroundColor };
     const options = {
-      fontFamily, fontSize: FONT_SIZE, lineHeight: 1.15, theme, scrollback: 2000, screenReaderMode: true,
+      fontFamily, fontSize: FONT_SIZE, lineHeight: 1.2, theme, scrollback: 2000, screenReaderMode: true,
     };
     const { terminal, write } = makeTerminal(options, (text) => this.#send(text));
     this.#terminal = terminal;

@@ -50,6 +50,19 @@ async function checkWidget() {
 
   Object.assign(element.style, { position: "fixed", top: 0, width: "90px", height: "78px", background: "#000" });
   document.body.append(element);
+  widget.start();
+  const rowHeight = element.querySelector(".xterm-screen").clientHeight / widget.size.rows;
+  async function resize(count) {
+    element.style.height = `${(count + 0.5) * rowHeight}px`;
+    await see("the rows", () => widget.size.rows, count);
+  }
+  await resize(4);
+  widget.start();
+  await resize(2);
+  write(`^[?1049h${FOUR}`);
+  await resize(4);
+  write("^[4;1He");
+  await see("the alternate screen after a resize", () => shown().split("|")[3], "e");
   for (const [output, wanted] of Object.entries(SCREENS)) {
     widget.start();
     write(output);
