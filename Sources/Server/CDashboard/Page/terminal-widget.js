@@ -81,7 +81,8 @@ export class TerminalWidget {
     this.#terminal = terminal;
     this.#write = write;
     terminal.open(this.element);
-    terminal.element.removeAttribute("tabindex");
+    // Shift+Tab would stop at these, and a browser makes whatever scrolls a stop too.
+    for (const part of [terminal.element, terminal.element.querySelector(".xterm-viewport")]) part.tabIndex = -1;
     terminal.textarea.ariaLabel = "Terminal input. Press Shift+Tab to leave.";
     // The browser keeps the keys that move the focus out, paste and copy.
     terminal.attachCustomKeyEventHandler((/** @type {KeyboardEvent} */ { key, shiftKey, ctrlKey, altKey }) => {

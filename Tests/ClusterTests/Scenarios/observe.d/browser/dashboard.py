@@ -149,10 +149,6 @@ def test_terminal():
     terminal.check_all()
 
 
-def test_terminal_of_other_systems():
-    terminal.check_other_systems()
-
-
 def test_map():
     go("#/map", "map")
     browser.see("[data-card=connections] tr[data-id='shop_client shop_web']", "80/tcp")
@@ -306,6 +302,11 @@ def test_events_and_audit():
 def create_job(name, option, *arguments):
     flags = ["--mode=replicated-job", "--restart-condition=none", f"--label=com.swarmd.cron.{option}"]
     create(name, "night", *flags, *arguments, "busybox:latest", "sh", "-c", "echo working; exit ${CODE:-0}")
+
+
+def test_terminal_of_other_systems():
+    """It restarts the manager, which forgets the events that the test above needs."""
+    terminal.check_other_systems()
 
 
 def test_jobs():

@@ -70,6 +70,7 @@ def check_shell() -> None:
     see_prompt()
     check_clipboard()
 
+    enter("seq 100", "100")
     browser.type(TAB, holding=SHIFT)
     assert browser.run("return document.activeElement.dataset.action") == "close"
     browser.click(".terminal-host")
