@@ -34,9 +34,9 @@
   when: swarmd_package_file is changed
 
 # The daemon reads these files when it starts, and works without them.
-- name: Install the dashboard's editor
+- name: Install the dashboard's editor and terminal
   ansible.builtin.apt:
-    name: libjs-codemirror
+    name: [libjs-codemirror, node-xterm]
     install_recommends: false
     lock_timeout: 600
   when: swarmd_package_file is changed and not ansible_check_mode
