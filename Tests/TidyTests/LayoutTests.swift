@@ -6,7 +6,7 @@ import Testing
 
     /// The counts are those of the files of release 0.1, which stay where they are.
     @Test(arguments: [
-        ("DockerAPI", 38), ("SwarmModel", 18), ("SwarmDaemon", 24), ("ContainerdRuntime", 21), ("SwarmNode", 9),
+        ("DockerAPI", 37), ("SwarmModel", 18), ("SwarmDaemon", 24), ("ContainerdRuntime", 21), ("SwarmNode", 9),
     ])
     func `a new file of a big module is in a folder`(module: String, count: Int) {
         let loose = files.count { $0.module == module && $0.path.split(separator: "/").count == 4 }

@@ -52,10 +52,9 @@ package enum GoDuration {
         let sign = nanoseconds < 0 ? "-" : ""
         let value = nanoseconds.magnitude
         func fraction(_ whole: UInt64, _ part: UInt64, digits: Int) -> String {
-            var text = String(part)
-            text = String(repeating: "0", count: digits - text.count) + text
-            while text.last == "0" { text.removeLast() }
-            return text.isEmpty ? String(whole) : "\(whole).\(text)"
+            var text = Array(String(whole).utf8)
+            text.appendFraction(Int64(part), digits: digits)
+            return String(decoding: text, as: UTF8.self)
         }
         switch value {
         case ..<1_000: return "\(sign)\(value)ns"

@@ -1,5 +1,5 @@
 /// An IPv4 address, in host order.
-package struct IPv4Address: Sendable, Hashable, Comparable, LosslessStringConvertible {
+package struct IPv4Address: Sendable, Hashable, Comparable, CodableAsText {
     package var value: UInt32
 
     package init(_ value: UInt32) { self.value = value }
@@ -29,7 +29,7 @@ package struct IPv4Address: Sendable, Hashable, Comparable, LosslessStringConver
 }
 
 /// An IPv4 network in CIDR notation. ``address`` keeps host bits, as in `10.0.1.3/24`.
-package struct IPv4Subnet: Sendable, Hashable, LosslessStringConvertible {
+package struct IPv4Subnet: Sendable, Hashable, CodableAsText {
     package var address: IPv4Address
     package var prefixLength: Int
 
@@ -61,7 +61,7 @@ package struct IPv4Subnet: Sendable, Hashable, LosslessStringConvertible {
 }
 
 /// A MAC address.
-package struct MACAddress: Sendable, Hashable, Comparable, LosslessStringConvertible {
+package struct MACAddress: Sendable, Hashable, Comparable, CodableAsText {
     /// 48 bits, the first byte on the wire highest.
     package var value: UInt64
 
@@ -89,36 +89,5 @@ package struct MACAddress: Sendable, Hashable, Comparable, LosslessStringConvert
         self.init(bytes)
     }
 
-    package var description: String {
-        bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined(separator: ":")
-    }
-}
-
-extension IPv4Address: Codable {
-    package init(from decoder: any Decoder) throws { self = try decodeText(from: decoder) }
-    package func encode(to encoder: any Encoder) throws { try encodeText(of: self, to: encoder) }
-}
-
-extension MACAddress: Codable {
-    package init(from decoder: any Decoder) throws { self = try decodeText(from: decoder) }
-    package func encode(to encoder: any Encoder) throws { try encodeText(of: self, to: encoder) }
-}
-
-extension IPv4Subnet: Codable {
-    package init(from decoder: any Decoder) throws { self = try decodeText(from: decoder) }
-    package func encode(to encoder: any Encoder) throws { try encodeText(of: self, to: encoder) }
-}
-
-private func decodeText<Value: LosslessStringConvertible>(from decoder: any Decoder) throws -> Value {
-    let text = try decoder.singleValueContainer().decode(String.self)
-    guard let value = Value(text) else {
-        throw DecodingError.dataCorrupted(
-            .init(codingPath: decoder.codingPath, debugDescription: "\"\(text)\" is not an \(Value.self)"))
-    }
-    return value
-}
-
-private func encodeText(of value: some CustomStringConvertible, to encoder: any Encoder) throws {
-    var container = encoder.singleValueContainer()
-    try container.encode(value.description)
+    package var description: String { bytes.map { Hexadecimal.encode([$0]) }.joined(separator: ":") }
 }

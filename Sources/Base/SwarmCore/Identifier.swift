@@ -22,8 +22,5 @@ package enum Identifier {
         (0..<4).map { _ in hexadecimal(generator.next() as UInt64) }.joined()
     }
 
-    package static func hexadecimal(_ value: UInt64) -> String {
-        let text = String(value, radix: 16)
-        return String(repeating: "0", count: 16 - text.count) + text
-    }
+    package static func hexadecimal(_ value: UInt64) -> String { String(value, radix: 16).leftPadded(16, with: "0") }
 }

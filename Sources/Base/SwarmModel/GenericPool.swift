@@ -144,7 +144,7 @@ extension GenericResource {
         for term in terms {
             let parts = term.split(separator: "=", omittingEmptySubsequences: false)
             guard parts.count == 2 else { throw refuse("incorrect term \(term), missing '=' or malformed expression") }
-            let (kind, value) = (parts[0].trimmingSpaces, parts[1].trimmingSpaces)
+            let (kind, value) = (parts[0].trimmed, parts[1].trimmed)
             guard !kind.isEmpty, !value.isEmpty else {
                 throw refuse("incorrect term \(term), missing '=' or malformed expression")
             }
@@ -166,14 +166,5 @@ extension GenericResource {
             resources += offered.map { GenericResource(named: NamedGenericResource(kind: kind, value: $0)) }
         }
         return resources
-    }
-}
-
-extension Substring {
-    fileprivate var trimmingSpaces: String {
-        var text = self
-        while text.first?.isWhitespace == true { text = text.dropFirst() }
-        while text.last?.isWhitespace == true { text = text.dropLast() }
-        return String(text)
     }
 }

@@ -13,8 +13,8 @@ package struct PlacementConstraint: Sendable, Hashable {
         guard let (position, isEqual) = Self.firstOperator(in: text) else {
             throw Rejection.unknown("constraint expected one operator from ==, !=")
         }
-        let key = Self.trimmed(text[..<position])
-        let value = Self.trimmed(text[text.index(position, offsetBy: 2)...])
+        let key = text[..<position].trimmed
+        let value = text[text.index(position, offsetBy: 2)...].trimmed
         guard Self.isKey(key) else { throw Rejection.unknown("key '\(key)' is invalid") }
         guard Self.isValue(value) else { throw Rejection.unknown("value '\(value)' is invalid") }
         (self.key, self.isEqual, self.value) = (key, isEqual, value)
@@ -61,13 +61,6 @@ package struct PlacementConstraint: Sendable, Hashable {
             index = text.index(after: index)
         }
         return nil
-    }
-
-    private static func trimmed(_ text: Substring) -> String {
-        var text = text
-        while text.first?.isWhitespace == true { text = text.dropFirst() }
-        while text.last?.isWhitespace == true { text = text.dropLast() }
-        return String(text)
     }
 
     private static func isKey(_ text: String) -> Bool {

@@ -13,12 +13,7 @@ package struct RuntimeCheck {
     /// Checks the services that a request writes, which covers rollbacks too. Returns warnings.
     package func check(_ actions: [StoreAction]) throws(SwarmError) -> [String] {
         var warnings: [String] = []
-        for action in actions {
-            switch action {
-            case .create(.service(let service)), .update(.service(let service)): warnings += try check(service.spec)
-            default: break
-            }
-        }
+        for service in actions.compactMap(\.writtenService) { warnings += try check(service.spec) }
         return warnings
     }
 

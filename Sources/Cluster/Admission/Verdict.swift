@@ -38,8 +38,7 @@ package struct Verdict: Sendable {
     }
 
     private static func listed(_ violations: [Violation]) -> [String] {
-        var seen: Set<Violation> = []
-        let lines = violations.filter { seen.insert($0).inserted }.map(\.description)
+        let lines = violations.withoutRepeats.map(\.description)
         guard lines.count > maximumListed else { return lines }
         return lines.prefix(maximumListed) + ["and \(lines.count - maximumListed) more"]
     }

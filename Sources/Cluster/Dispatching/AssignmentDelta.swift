@@ -149,11 +149,7 @@ extension Array {
     /// Replaces the element of that identifier, or inserts it in order.
     mutating func place(_ element: Element, by id: (Element) -> String) {
         let key = id(element)
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if id(self[middle]) < key { low = middle + 1 } else { high = middle }
-        }
-        if low < count, id(self[low]) == key { self[low] = element } else { insert(element, at: low) }
+        let index = indices.partitionPoint { id(self[$0]) >= key }
+        if index < count, id(self[index]) == key { self[index] = element } else { insert(element, at: index) }
     }
 }

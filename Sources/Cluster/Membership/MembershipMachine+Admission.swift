@@ -41,9 +41,9 @@ extension MembershipMachine {
 
     private mutating func exclude(_ id: NodeID) {
         guard let record = records.removeValue(forKey: id) else { return }
-        present.removeSorted(id)
-        suspects.removeSorted(id)
-        departed.removeSorted(id)
+        present.removeInOrder(id)
+        suspects.removeInOrder(id)
+        departed.removeInOrder(id)
         refuse(record.member)
     }
 }

@@ -103,9 +103,9 @@ extension MembershipMachine {
             return before.contact == record.member.contact || !record.member.isPresent
                 ? [] : [.memberUpdated(record.member)]
         }
-        suspects.removeSorted(claim.subject)
+        suspects.removeInOrder(claim.subject)
         guard !before.isPresent else { return [.memberAlive(record.member)] }
-        departed.removeSorted(claim.subject)
+        departed.removeInOrder(claim.subject)
         enlist(claim.subject)
         // A manager is about to be asked for a session, by nodes that have not called it, too.
         let search: [MembershipEffect] = contact.metadata.role == .manager ? [.locate(contact.address)] : []
@@ -132,7 +132,7 @@ extension MembershipMachine {
             record.member.status = .alive
             record.departedAt = nil
             records[claim.subject] = record
-            departed.removeSorted(claim.subject)
+            departed.removeInOrder(claim.subject)
             enlist(claim.subject)
             return [.memberAlive(record.member)] + beginSuspicion(claim, by: accuser, heard: heard, at: now)
         case .alive: return beginSuspicion(claim, by: accuser, heard: heard, at: now)
@@ -228,8 +228,8 @@ extension MembershipMachine {
         record.suspicion = nil
         record.departedAt = now
         records[claim.subject] = record
-        present.removeSorted(claim.subject)
-        suspects.removeSorted(claim.subject)
+        present.removeInOrder(claim.subject)
+        suspects.removeInOrder(claim.subject)
         departed.insertSorted(claim.subject)
         queue.insert(claim)
         nextReconnectAt = min(nextReconnectAt, now + configuration.reconnectInterval)
@@ -301,7 +301,7 @@ extension MembershipMachine {
         }
         for id in forgotten {
             records[id] = nil
-            departed.removeSorted(id)
+            departed.removeInOrder(id)
         }
     }
 }

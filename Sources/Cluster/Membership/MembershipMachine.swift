@@ -259,21 +259,12 @@ package struct MembershipMachine: Sendable {
 /// Sorted arrays without duplicates.
 extension Array where Element == NodeID {
     func position(of id: NodeID) -> (index: Int, isPresent: Bool) {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle] < id { low = middle + 1 } else { high = middle }
-        }
-        return (low, low < count && self[low] == id)
+        let index = indices.partitionPoint { self[$0] >= id }
+        return (index, index < count && self[index] == id)
     }
 
     mutating func insertSorted(_ id: NodeID) {
         let (index, isPresent) = position(of: id)
         if !isPresent { insert(id, at: index) }
-    }
-
-    mutating func removeSorted(_ id: NodeID) {
-        let (index, isPresent) = position(of: id)
-        if isPresent { remove(at: index) }
     }
 }

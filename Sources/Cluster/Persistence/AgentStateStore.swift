@@ -330,7 +330,7 @@ private actor AgentStateWorker {
     private static func digest(_ key: String, _ fingerprint: UInt64) -> UInt64 {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         for byte in key.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        for byte in RecordSeal.bigEndian(fingerprint) { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
+        for byte in fingerprint.bigEndianBytes { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
         return (hash ^ hash >> 29) &* 0x94D0_49BB_1331_11EB
     }
 }

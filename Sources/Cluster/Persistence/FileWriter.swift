@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// Writes a file from its beginning; what had its name before is gone.
@@ -15,15 +16,7 @@ final class FileWriter {
     deinit { if file >= 0 { close(file) } }
 
     func write(_ bytes: [UInt8]) throws(SwarmError) {
-        var written = 0
-        while written < bytes.count {
-            let result = unsafe bytes.withUnsafeBytes { buffer in
-                unsafe Glibc.write(file, buffer.baseAddress.map { unsafe $0 + written }, buffer.count - written)
-            }
-            if result < 0 && errno == EINTR { continue }
-            guard result > 0 else { throw FileTrouble.error("write", path) }
-            written += result
-        }
+        guard Posix.writeAll(bytes, to: file) else { throw FileTrouble.error("write", path) }
     }
 
     /// Returns when all that was written is on the disk; the file's name needs ``syncFolder(of:)``.

@@ -34,7 +34,7 @@ extension LogState {
     /// snapshot's numbers and its configuration. All numbers big-endian in 8 bytes.
     func encoded() -> [UInt8] {
         var bytes = [Self.formatVersion]
-        func add(_ number: UInt64) { bytes += RecordSeal.bigEndian(number) }
+        func add(_ number: UInt64) { bytes += number.bigEndianBytes }
         add(hardState.term)
         bytes.append(hardState.vote == nil ? 0 : 1)
         add(hardState.vote ?? 0)

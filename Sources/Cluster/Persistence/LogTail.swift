@@ -1,5 +1,6 @@
 import Consensus
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// One write as it lies in the tail: all that is needed to repeat it on top of those before.
@@ -143,17 +144,8 @@ final class LogTail {
 
     private func write(_ bytes: [UInt8]) throws(SwarmError) {
         let (file, end) = (files[position.file].descriptor, position.end)
-        var written = 0
-        while written < bytes.count {
-            let result = unsafe bytes.withUnsafeBytes { buffer in
-                unsafe pwrite(
-                    file, buffer.baseAddress.map { unsafe $0 + written }, buffer.count - written, end + written)
-            }
-            if result < 0 && errno == EINTR { continue }
-            guard result > 0 else { throw FileTrouble.error("write", path) }
-            written += result
-        }
-        files[position.file].byteCount = max(files[position.file].byteCount, end + written)
+        guard Posix.writeAll(bytes, to: file, at: end) else { throw FileTrouble.error("write", path) }
+        files[position.file].byteCount = max(files[position.file].byteCount, end + bytes.count)
     }
 
     private func openFile() throws(SwarmError) {

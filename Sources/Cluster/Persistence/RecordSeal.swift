@@ -13,7 +13,7 @@ struct RecordSeal {
 
     func close(_ content: [UInt8], at place: Place) -> [UInt8] {
         if let ring { return ring.seal(content, authenticating: place.bytes) }
-        return content + Self.bigEndian(Self.checksum(place, content))
+        return content + Self.checksum(place, content).bigEndianBytes
     }
 
     /// - Throws: `internal`, naming the place and what is wrong there.
@@ -22,7 +22,7 @@ struct RecordSeal {
             let content = record.dropLast(Self.checksumByteCount)
             let sum = record.suffix(Self.checksumByteCount)
             guard record.count >= Self.checksumByteCount,
-                sum.elementsEqual(Self.bigEndian(Self.checksum(place, content)))
+                sum.elementsEqual(Self.checksum(place, content).bigEndianBytes)
             else { throw Damage.error(path, place.name, "its checksum does not match") }
             return Array(content)
         }
@@ -40,10 +40,6 @@ struct RecordSeal {
     func hasKey(of other: RecordSeal) -> Bool { ring?.keys.first?.bytes == other.ring?.keys.first?.bytes }
 
     func isSealedWithOlderKey(_ record: [UInt8]) -> Bool { ring?.isSealedWithOlderKey(record) ?? false }
-
-    static func bigEndian(_ number: UInt64) -> [UInt8] {
-        stride(from: 56, through: 0, by: -8).map { UInt8(number >> UInt64($0) & 0xFF) }
-    }
 
     /// FNV-1a, then mixed: finds any single flipped bit.
     private static func checksum(_ place: Place, _ content: some Sequence<UInt8>) -> UInt64 {
@@ -63,7 +59,7 @@ struct Place {
     /// `kind` tells records apart that have the same numbers.
     init(_ name: String, kind: UInt8, _ numbers: [UInt64]) {
         self.name = name
-        bytes = [kind] + numbers.flatMap { RecordSeal.bigEndian($0) }
+        bytes = [kind] + numbers.flatMap(\.bigEndianBytes)
     }
 }
 

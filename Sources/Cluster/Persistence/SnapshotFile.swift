@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// A snapshot's image in a file of its own: records of 1 MiB, each sealed for its place, one behind the other.
@@ -69,12 +70,7 @@ struct SnapshotFile: Sendable {
     static func removeAll(of log: String, but kept: Set<UInt64> = []) {
         let (folder, keptPaths) = (FileWriter.folder(of: log), Set(kept.map { name(log, $0) }))
         let all = name(log, nil)
-        guard let stream = unsafe opendir(folder) else { return }
-        defer { unsafe closedir(stream) }
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe $0.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
-            }
+        for name in SystemFile.names(in: folder) {
             let path = folder + "/" + name
             if path.hasPrefix(all), !keptPaths.contains(path) { unsafe unlink(path) }
         }

@@ -30,8 +30,7 @@ package struct NodeSurvey {
 
     /// The requirements of the task's spec, in the order in which the scheduler checks them.
     package static func requirements(of task: SwarmTask) -> [Requirement] {
-        var seen: Set<Requirement> = []
-        return Requirement.all(of: task).filter { seen.insert($0).inserted }
+        Requirement.all(of: task).withoutRepeats
     }
 
     /// The requirements that follow from `placement.with` and `placement.avoid`, of this service and of others,

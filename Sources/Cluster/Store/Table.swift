@@ -1,4 +1,5 @@
 import HashTreeCollections
+import SwarmCore
 package import SwarmModel
 
 /// All objects of one kind by identifier, with a look-up by lower-cased unique name. Copying it is a
@@ -121,12 +122,7 @@ package struct Table<Object: SwarmObject>: Sendable {
 
     /// Where an identifier is, or belongs.
     private static func place(of id: ObjectID, in order: [ObjectID]) -> Int {
-        var (low, high) = (0, order.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if order[middle] < id { low = middle + 1 } else { high = middle }
-        }
-        return low
+        order.indices.partitionPoint { order[$0] >= id }
     }
 }
 

@@ -17,6 +17,14 @@ package enum StoreAction: Sendable, Equatable {
     case create(StoreObject)
     case update(StoreObject)
     case remove(ObjectKind, ObjectID)
+
+    /// The service that it creates or updates.
+    package var writtenService: Service? {
+        switch self {
+        case .create(.service(let service)), .update(.service(let service)): service
+        default: nil
+        }
+    }
 }
 
 /// Writes that are applied together, at one log index, with one wall-clock time chosen by the leader.

@@ -98,14 +98,14 @@ struct Introduction: Equatable {
     /// because another was lost from one that was opened at the same time as another.
     var count: UInt64
 
-    var encoded: [UInt8] { [Self.version] + bigEndian(instance) + bigEndian(count) }
+    var encoded: [UInt8] { [Self.version] + instance.bigEndianBytes + count.bigEndianBytes }
 
     init(instance: UInt64, count: UInt64) { (self.instance, self.count) = (instance, count) }
 
     init?(_ bytes: [UInt8]) {
         // A newer release may append fields.
         guard bytes.count >= 17, bytes[0] == Self.version else { return nil }
-        (instance, count) = (integer(bytes[1..<9]), integer(bytes[9..<17]))
+        (instance, count) = (UInt64(bigEndianBytes: bytes[1..<9]), UInt64(bigEndianBytes: bytes[9..<17]))
     }
 }
 
@@ -119,7 +119,7 @@ package struct PeerCall: Sendable, Equatable {
     package init(name: String, body: [UInt8] = []) { (self.name, self.body) = (name, body) }
 
     func encoded(number: UInt64) -> [UInt8] {
-        bigEndian(number) + [UInt8(clamping: name.utf8.count)] + Array(name.utf8.prefix(255)) + body
+        number.bigEndianBytes + [UInt8(clamping: name.utf8.count)] + Array(name.utf8.prefix(255)) + body
     }
 
     /// The number and the call; nil when the bytes are not a call.
@@ -127,12 +127,6 @@ package struct PeerCall: Sendable, Equatable {
         guard bytes.count >= 9, bytes[8] <= nameBytesMax, bytes.count >= 9 + Int(bytes[8]),
             let name = String(validating: bytes[9..<9 + Int(bytes[8])], as: UTF8.self)
         else { return nil }
-        return (integer(bytes[0..<8]), PeerCall(name: name, body: Array(bytes[(9 + Int(bytes[8]))...])))
+        return (UInt64(bigEndianBytes: bytes[0..<8]), PeerCall(name: name, body: Array(bytes[(9 + Int(bytes[8]))...])))
     }
 }
-
-func bigEndian(_ value: UInt64) -> [UInt8] {
-    stride(from: 56, through: 0, by: -8).map { UInt8(truncatingIfNeeded: value >> UInt64($0)) }
-}
-
-func integer(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }

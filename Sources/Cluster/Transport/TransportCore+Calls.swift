@@ -107,7 +107,7 @@ extension TransportCore {
             throw SwarmError(.invalidArgument, "received a response without a call number")
         }
         guard let principal = connection.principal, let peer = peers[principal.nodeID] else { return }
-        let (number, rest) = (integer(frame.body[0..<8]), Array(frame.body[8...]))
+        let (number, rest) = (UInt64(bigEndianBytes: frame.body[0..<8]), Array(frame.body[8...]))
         guard principal.role == .manager || peer.calls[number]?.needsManager != true else {
             shared.count { $0.violations += 1 }
             let text = "\(principal) answered a call that only managers may answer"
@@ -163,7 +163,7 @@ extension TransportCore {
     private func respond(
         _ number: UInt64, on connection: PeerConnection, _ result: Result<[UInt8], SwarmError>
     ) {
-        let head = bigEndian(number)
+        let head = number.bigEndianBytes
         var frame: Frame
         switch result {
         case .success(let bytes): frame = Frame(kind: .answer, body: head + bytes)

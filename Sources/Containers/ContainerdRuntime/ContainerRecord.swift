@@ -120,9 +120,7 @@ struct ContainerRecord: Codable, Sendable {
             to: path)
     }
 
-    private static func write(_ value: some Encodable, to path: String, isPrivate: Bool = false)
-        throws(SwarmError)
-    {
+    static func write(_ value: some Encodable, to path: String, isPrivate: Bool = false) throws(SwarmError) {
         do {
             let bytes = try JSONEncoder().encode(Versioned(value))
             if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
@@ -196,17 +194,7 @@ enum ProtectedRecord {
         let descriptor = unsafe open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
         guard descriptor >= 0 else { throw failure(path) }
         defer { close(descriptor) }
-        var rest = [UInt8](bytes)[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes {
-                unsafe Glibc.write(descriptor, $0.baseAddress, $0.count)
-            }
-            guard count > 0 else {
-                if count < 0 && errno == EINTR { continue }
-                throw failure(path)
-            }
-            rest = rest.dropFirst(count)
-        }
+        guard Posix.writeAll(Array(bytes), to: descriptor) else { throw failure(path) }
         guard fsync(descriptor) == 0, unsafe rename(temporary, path) == 0 else { throw failure(path) }
         try DiskSync.name(of: path)
     }

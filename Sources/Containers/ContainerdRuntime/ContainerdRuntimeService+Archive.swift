@@ -181,7 +181,7 @@ struct ContainerTree: Sendable {
     static func failure(_ what: String, _ path: String) -> SwarmError {
         SwarmError(
             errno == ENOSPC ? .resourceExhausted : .unknown,
-            "cannot \(what) \(path): \(SystemText.error(errno))")
+            "cannot \(what) \(path): \(SystemError(errno))")
     }
 
     /// By bytes, as the kernel does: a slash followed by a combining mark is one Character.

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 import SwarmModel
@@ -79,7 +80,7 @@ extension ContainerdRuntimeService {
         let recursion = mount.bindOptions?.nonRecursive == true ? "bind" : "rbind"
         var description = ContainerMount(
             type: "bind", source: asked, destination: target, isWritable: access.isEmpty, propagation: propagation)
-        description.part = replacement.flatMap(Self.realPath)
+        description.part = replacement.flatMap(Posix.realPath)
         return ResolvedMount(
             specification: .init(
                 destination: target, type: "bind", source: source,

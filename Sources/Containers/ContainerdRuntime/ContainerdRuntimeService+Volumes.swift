@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Logging
 import Ports
 import SwarmCore
@@ -92,7 +93,7 @@ extension ContainerdRuntimeService {
     /// What a container has of a volume, looked at again: another one may have put a link in its place since.
     static func source(of mount: ContainerMount) throws(SwarmError) -> String {
         guard let part = mount.part else { return mount.source }
-        guard realPath(part) == part else {
+        guard Posix.realPath(part) == part else {
             throw SwarmError(.invalidArgument, "cannot access path \(part): it was removed or replaced")
         }
         return part
@@ -107,19 +108,13 @@ extension ContainerdRuntimeService {
                 "invalid mount config for type \"volume\": subpath must be a relative path within the volume")
         }
         // runc follows links again when it mounts: what is resolved here has none left.
-        guard let root = realPath(data), let place = realPath(data + "/" + part) else {
+        guard let root = Posix.realPath(data), let place = Posix.realPath(data + "/" + part) else {
             throw SwarmError(.invalidArgument, "cannot access path \(data)/\(part): no such file or directory")
         }
         guard place == root || place.hasPrefix(root + "/") else {
             throw SwarmError(.invalidArgument, "path \(part) escapes from the volume")
         }
         return place
-    }
-
-    package static func realPath(_ path: String) -> String? {
-        guard let resolved = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(resolved) }
-        return unsafe String(cString: resolved)
     }
 
     /// The plugin that provides a volume, or nil for a local one. An existing volume keeps its driver.

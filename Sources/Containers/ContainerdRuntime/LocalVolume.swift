@@ -1,6 +1,7 @@
 import CLinux
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 import SwarmModel
 
@@ -78,7 +79,7 @@ struct LocalVolumeOptions: Codable, Sendable, Equatable {
             throw SwarmError(
                 .unknown,
                 "failed to mount local volume: mount \(Redaction.device(device)):\(path), "
-                    + "flags: 0x\(String(flags, radix: 16))\(details): \(SystemText.error(failure.number))",
+                    + "flags: 0x\(String(flags, radix: 16))\(details): \(SystemError(failure.number))",
                 underlying: failure)
         }
         try attempt(flags)
@@ -119,12 +120,4 @@ enum MountTable {
 
     /// Mounts on top of one another that are taken off.
     private static let mountsMax = 16
-}
-
-package enum SystemText {
-    /// The kernel's error as Go prints it, with a small first letter.
-    package static func error(_ number: Int32) -> String {
-        let text = unsafe strerror(number).map { unsafe String(cString: $0) } ?? "errno \(number)"
-        return text.prefix(1).lowercased() + text.dropFirst()
-    }
 }

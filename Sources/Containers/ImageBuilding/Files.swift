@@ -1,6 +1,7 @@
 import ContainerdRuntime
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// The file operations of a build. They block, so callers run the large ones through `BlockingWork`.
@@ -50,7 +51,7 @@ enum Files {
     }
 
     static func write(_ bytes: [UInt8], to file: Int32, _ path: String) throws(SwarmError) {
-        guard InPlaceFile.writeAll(bytes, to: file) else { throw failure("write", path) }
+        guard Posix.writeAll(bytes, to: file) else { throw failure("write", path) }
     }
 
     static func write(_ bytes: some Sequence<UInt8>, to path: String, mode: mode_t = 0o600) throws(SwarmError) {
@@ -86,13 +87,6 @@ enum Files {
     static func pieces(of path: String) -> AsyncThrowingStream<[UInt8], any Error> {
         let reader = PieceReader(path: path)
         return AsyncThrowingStream { try await reader.next() }
-    }
-
-    /// The path with all links resolved, or nil if nothing is there.
-    static func resolved(_ path: String) -> String? {
-        guard let found = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(found) }
-        return unsafe String(cString: found)
     }
 
     /// Visits everything below a folder in sorted order, by relative path. `visit` returns whether to enter a folder.

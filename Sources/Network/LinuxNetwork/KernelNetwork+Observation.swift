@@ -1,3 +1,4 @@
+import FoundationEssentials
 import Glibc
 import LoadBalancer
 import Overlay
@@ -205,19 +206,10 @@ extension KernelNetwork {
 
     /// The names in a directory, sorted; none if it is missing. Namespaces that are not listed are replaced.
     nonisolated func entries(_ directory: String) throws(SwarmError) -> [String] {
-        guard let handle = unsafe opendir(directory) else {
-            if errno == ENOENT { return [] }
-            throw systemError("list \(directory)")
+        do { return try FileManager.default.contentsOfDirectory(atPath: directory).sorted() } catch {
+            if (error as? CocoaError)?.code == .fileReadNoSuchFile { return [] }
+            throw SwarmError(.unavailable, "cannot list \(directory): \(error)")
         }
-        defer { unsafe closedir(handle) }
-        var names: [String] = []
-        while let entry = unsafe readdir(handle) {
-            let name = unsafe withUnsafeBytes(of: &entry.pointee.d_name) { raw in
-                unsafe String(decoding: raw.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name != "." && name != ".." { names.append(name) }
-        }
-        return names.sorted()
     }
 
     nonisolated func makeDirectory(_ path: String) throws(SwarmError) {

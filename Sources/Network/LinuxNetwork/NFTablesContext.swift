@@ -45,7 +45,7 @@ package final class NFTablesContext: Sendable {
     /// - Parameter namespace: a pinned namespace; nil is the calling thread's.
     package init(namespace: String? = nil) throws(SwarmError) {
         let channel = Channel()
-        guard runDetached({ Self.serve(channel, in: namespace) }) else {
+        guard PosixThread.detach({ Self.serve(channel, in: namespace) }) else {
             throw SwarmError(.resourceExhausted, "cannot start a thread for nftables")
         }
         try channel.awaitAnswer()

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 package import SwarmCore
 import Synchronization
 
@@ -67,7 +68,7 @@ func onShortLivedThread<Value: Sendable>(
     _ body: @escaping @Sendable () throws(SwarmError) -> Value
 ) throws(SwarmError) -> Value {
     let box = ResultBox<Value>()
-    let thread = startThread {
+    let hasRun = PosixThread.join {
         do throws(SwarmError) {
             let value = try body()
             box.result.withLock { $0 = .success(value) }
@@ -75,43 +76,13 @@ func onShortLivedThread<Value: Sendable>(
             box.result.withLock { $0 = .failure(error) }
         }
     }
-    guard let thread else { throw SwarmError(.resourceExhausted, "cannot start a thread") }
-    pthread_join(thread, nil)
+    guard hasRun else { throw SwarmError(.resourceExhausted, "cannot start a thread") }
     guard let outcome = box.result.withLock({ $0 }) else {
         throw SwarmError(.internal, "a thread ended early")
     }
     return try outcome.get()
 }
 
-/// - Returns: false if no thread could be started.
-func runDetached(_ body: @escaping @Sendable () -> Void) -> Bool {
-    guard let thread = startThread(body) else { return false }
-    pthread_detach(thread)
-    return true
-}
-
 private final class ResultBox<Value: Sendable>: Sendable {
     let result = Mutex<Result<Value, SwarmError>?>(nil)
-}
-
-private final class ThreadBody: Sendable {
-    let run: @Sendable () -> Void
-    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
-}
-
-private func startThread(_ body: @escaping @Sendable () -> Void) -> pthread_t? {
-    var thread = pthread_t()
-    let context = unsafe Unmanaged.passRetained(ThreadBody(body))
-    let status = unsafe pthread_create(
-        &thread, nil,
-        { raw in
-            guard let raw = unsafe raw else { return nil }
-            unsafe Unmanaged<ThreadBody>.fromOpaque(raw).takeRetainedValue().run()
-            return nil
-        }, context.toOpaque())
-    guard status == 0 else {
-        unsafe context.release()
-        return nil
-    }
-    return thread
 }

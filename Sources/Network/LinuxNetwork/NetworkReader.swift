@@ -1,5 +1,6 @@
 import CNetlink
 import Glibc
+import HostSystem
 package import Overlay
 package import SwarmCore
 
@@ -75,7 +76,7 @@ package final class FrameReceiver: Sendable {
     /// Does not wait: the kernel takes several milliseconds to close a packet socket.
     deinit {
         let descriptor = descriptor
-        if !runDetached({ close(descriptor) }) { close(descriptor) }
+        if !PosixThread.detach({ close(descriptor) }) { close(descriptor) }
     }
 
     /// Passes each frame that has arrived to `body`, without its Ethernet header.

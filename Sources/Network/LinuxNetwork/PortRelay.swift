@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 import LoadBalancer
 import Overlay
 import SwarmCore
@@ -26,7 +27,7 @@ final class PortRelay: Sendable {
         let epoll: Int32 = clinux_epoll_create()
         guard epoll >= 0 else { throw systemError("start the IPv6 relay") }
         let shared: Shared = Shared(RelaySessions(epoll: epoll))
-        guard runDetached({ Self.serve(shared, epoll: epoll, in: namespace) }) else {
+        guard PosixThread.detach({ Self.serve(shared, epoll: epoll, in: namespace) }) else {
             close(epoll)
             throw SwarmError(.resourceExhausted, "cannot start a thread for the IPv6 relay")
         }

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// Kernel settings of the calling thread's network namespace, by dotted name.
@@ -58,11 +59,7 @@ enum Sysctl {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
-        var (content, buffer): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 4096))
-        while content.count < 64 << 20, case let count = unsafe Glibc.read(descriptor, &buffer, 4096), count > 0 {
-            content += buffer.prefix(count)
-        }
-        return String(decoding: content, as: UTF8.self)
+        return String(decoding: Posix.readAll(descriptor, limit: 64 << 20) ?? [], as: UTF8.self)
     }
 
     static func exists(_ name: String) -> Bool { unsafe access("/proc/sys/" + name, F_OK) == 0 }

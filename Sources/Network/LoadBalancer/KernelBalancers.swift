@@ -56,7 +56,7 @@ package struct KernelBalancers: Sendable, Equatable {
     }
 
     /// By table and then by head, such as `map ports`: the lines of the body.
-    private static func blocks(of listing: String) -> [String: [String: [Substring]]] {
+    package static func blocks(of listing: String) -> [String: [String: [Substring]]] {
         var tables: [String: [String: [Substring]]] = [:]
         var (table, head): (String, String) = ("", "")
         for line in listing.split(separator: "\n") {

@@ -108,7 +108,6 @@ package struct AllowList: Sendable, Equatable, Identifiable {
     package let grants: [Grant]
 
     package init(id: UInt32, grants: [Grant]) {
-        var seen: Set<Grant> = []
-        (self.id, self.grants) = (id, grants.filter { seen.insert($0).inserted })
+        (self.id, self.grants) = (id, grants.withoutRepeats)
     }
 }

@@ -70,8 +70,7 @@ package struct PeerDirectory: Sendable, Equatable, Codable {
 
     /// The DNS records of all imports; nil if there are none.
     package var zone: NetworkZone? {
-        var blocks: Set<UInt16> = []
-        let records: [ServiceRecord] = peers.filter { blocks.insert($0.block).inserted }.flatMap { peer in
+        let records: [ServiceRecord] = peers.withoutRepeats(by: \.block).flatMap { peer in
             peer.link.imports.map { service in
                 let prefix: String? = service.stack.map { $0 + "_" }
                 let short: Substring? = prefix.flatMap {

@@ -1,6 +1,6 @@
 import EngineHTTP
 import FoundationEssentials
-import Glibc
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import Ports
@@ -153,7 +153,7 @@ extension EngineRoutes {
         var result: [JSONValue] = []
         for volume in volumes where volume.driver == "local" {
             let users = await node.volumes.volumeUsers(volume.name)
-            let size = await Self.bytes(under: volume.mountpoint)
+            let size = await TreeSize.fileBytes(under: volume.mountpoint)
             result.append([
                 "CreatedAt": .time(volume.createdAt), "Driver": .string(volume.driver),
                 "Labels": .labels(volume.labels), "Mountpoint": .string(volume.mountpoint),
@@ -165,24 +165,5 @@ extension EngineRoutes {
             ])
         }
         return result
-    }
-
-    /// What the files below a directory hold, links not followed; others get their turn after each folder.
-    static func bytes(under path: String) async -> Int64 {
-        var (total, folders): (Int64, [String]) = (0, [path])
-        while let folder = folders.popLast() {
-            for name in (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? [] {
-                let child = folder + "/" + name
-                var about = stat()
-                guard unsafe lstat(child, &about) == 0 else { continue }
-                switch about.st_mode & S_IFMT {
-                case S_IFDIR: folders.append(child)
-                case S_IFREG: total += min(Int64(about.st_size), .max - total)
-                default: break
-                }
-            }
-            await Task.yield()
-        }
-        return total
     }
 }

@@ -50,23 +50,7 @@ struct ContainerDocuments {
         info.arguments.map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
     }
 
-    private func age(_ time: Timestamp?) -> String {
-        let seconds = max(0, (now - (time ?? now)).components.seconds)
-        let hours = (seconds + 1800) / 3600
-        switch seconds {
-        case ..<1: return "Less than a second"
-        case 1: return "1 second"
-        case ..<60: return "\(seconds) seconds"
-        case ..<120: return "About a minute"
-        case ..<3600: return "\(seconds / 60) minutes"
-        case _ where hours == 1: return "About an hour"
-        case _ where hours < 48: return "\(hours) hours"
-        case _ where hours < 24 * 14: return "\(hours / 24) days"
-        case _ where hours < 24 * 60: return "\(hours / 24 / 7) weeks"
-        case _ where hours < 24 * 365 * 2: return "\(hours / 24 / 30) months"
-        default: return "\(hours / 24 / 365) years"
-        }
-    }
+    private func age(_ time: Timestamp?) -> String { Age.text(now - (time ?? now)) }
 
     private var status: String {
         if isRestarting { return "Restarting (\(info.exitCode ?? 0)) \(age(info.finishedAt)) ago" }

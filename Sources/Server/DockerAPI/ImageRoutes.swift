@@ -1,5 +1,6 @@
 package import EngineHTTP
 import FoundationEssentials
+import Glibc
 import HostSystem
 import NIOCore
 import NIOHTTP1
@@ -203,7 +204,7 @@ extension EngineRoutes {
             Self.bytes(of: request.body), reference: name, changes: changes)
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
-            body: .bytes(ByteBuffer(string: "{\"status\":\(JSONString.quoted(id))}\r\n")))
+            body: .bytes(ByteBuffer(string: ProgressMessage.line(["status": .string(id)]))))
     }
 
     private func loadImages(_ request: Request) async throws -> Response {
@@ -211,7 +212,7 @@ extension EngineRoutes {
         RequestNotes.note("image", name: names.joined(separator: " "), labels: [:])
         let lines = names.map { name in
             let kind = name.hasPrefix("sha256:") ? "Loaded image ID" : "Loaded image"
-            return "{\"stream\":\(JSONString.quoted("\(kind): \(name)\n"))}\r\n"
+            return ProgressMessage.output("\(kind): \(name)\n")
         }
         return Response(
             .ok, headers: ["Content-Type": "application/json"],
@@ -287,61 +288,34 @@ extension EngineRoutes {
                     await done()
                 } catch {
                     RequestNotes.current?.change { $0.hasFailed = true }
-                    let text = JSONString.quoted((error as? SwarmError)?.description ?? "\(error)")
-                    try await writer.write("{\"errorDetail\":{\"message\":\(text)},\"error\":\(text)}\r\n")
+                    try await writer.write(ProgressMessage.failure((error as? SwarmError)?.description ?? "\(error)"))
                 }
             })
     }
 
     private static func line(_ step: ImageProgress) -> String {
         if let pushed = step.pushed {
-            let names = "\"Tag\":\(JSONString.quoted(pushed.tag)),\"Digest\":\(JSONString.quoted(pushed.digest))"
-            return "{\"progressDetail\":{},\"aux\":{\(names),\"Size\":\(pushed.sizeBytes)}}\r\n"
+            let aux: JSONValue = [
+                "Tag": .string(pushed.tag), "Digest": .string(pushed.digest), "Size": .integer(pushed.sizeBytes),
+            ]
+            return ProgressMessage.line(["progressDetail": [:], "aux": aux])
         }
-        var text = "{\"status\":\(JSONString.quoted(step.status))"
-        if let current = step.current {
-            let total = step.total.map { ",\"total\":\($0)" } ?? ""
-            text += ",\"progressDetail\":{\"current\":\(current)\(total)}"
-        }
-        if let id = step.id { text += ",\"id\":\(JSONString.quoted(id))" }
-        return text + "}\r\n"
+        var message: JSONValue = ["status": .string(step.status)]
+        message["progressDetail"] = step.current.map { ["current": .integer($0)] }
+        message["progressDetail"]?["total"] = step.total.map { .integer($0) }
+        message["id"] = step.id.map { .string($0) }
+        return ProgressMessage.line(message)
     }
 }
 
 /// `docker images --filter reference=PATTERN`: a name or `name:tag`, with `*` and `?` within one component.
 enum ImageFilter {
     static func matches(_ image: ImageInfo, _ patterns: [String]) -> Bool {
-        let names = image.repoTags + image.repoDigests
+        let names = (image.repoTags + image.repoDigests).flatMap { [$0, String(TaggedName.repository(of: $0))] }
         return patterns.contains { pattern in
-            names.contains { name in
-                let repository = TaggedName.repository(of: name)
-                return matches(Array(name.utf8)[...], Array(pattern.utf8)[...])
-                    || matches(Array(repository.utf8)[...], Array(pattern.utf8)[...])
-            }
-        }
-    }
-
-    private static func matches(_ text: ArraySlice<UInt8>, _ pattern: ArraySlice<UInt8>) -> Bool {
-        var (text, pattern) = (text, pattern)
-        // Where to go on when a star must take one byte more.
-        var retry: (text: ArraySlice<UInt8>, pattern: ArraySlice<UInt8>)?
-        while true {
-            if pattern.first == UInt8(ascii: "*") {
-                pattern = pattern.dropFirst()
-                retry = (text, pattern)
-            } else if let byte = text.first, let wanted = pattern.first,
-                byte == wanted || (wanted == UInt8(ascii: "?") && byte != UInt8(ascii: "/"))
-            {
-                (text, pattern) = (text.dropFirst(), pattern.dropFirst())
-            } else if text.isEmpty && pattern.isEmpty {
-                return true
-            } else {
-                guard let last = retry, let taken = last.text.first, taken != UInt8(ascii: "/") else {
-                    return false
-                }
-                (text, pattern) = (last.text.dropFirst(), last.pattern)
-                retry = (text, pattern)
-            }
+            // Only `*` and `?` are special, because the address of an IPv6 registry has brackets.
+            let glob = pattern.replacing("\\", with: "\\\\").replacing("[", with: "\\[")
+            return !pattern.utf8.contains(0) && names.contains { unsafe fnmatch(glob, $0, FNM_PATHNAME) == 0 }
         }
     }
 }

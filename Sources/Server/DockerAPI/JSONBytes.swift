@@ -84,7 +84,7 @@ struct JSONBytes {
         write("T", secondOfDay / 3600)
         write(":", secondOfDay / 60 % 60)
         write(":", secondOfDay % 60)
-        if fraction > 0 { writeFraction(fraction) }
+        bytes.appendFraction(fraction, digits: 9)
         bytes.append(UInt8(ascii: "Z"))
         bytes.append(UInt8(ascii: "\""))
     }
@@ -93,16 +93,6 @@ struct JSONBytes {
         bytes.append(UInt8(ascii: mark))
         bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: twoDigits / 10))
         bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: twoDigits % 10))
-    }
-
-    /// Nine digits less the zeros at their end.
-    private mutating func writeFraction(_ nanoseconds: Int64) {
-        bytes.append(UInt8(ascii: "."))
-        var (rest, scale) = (nanoseconds, Int64(100_000_000))
-        while rest > 0 {
-            bytes.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest / scale))
-            (rest, scale) = (rest % scale, scale / 10)
-        }
     }
 }
 

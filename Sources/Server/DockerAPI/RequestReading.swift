@@ -43,7 +43,7 @@ extension Request {
             return worded as? Value ?? value
         } catch let error as DecodingError {
             if case .dataCorrupted(let context) = error, context.codingPath.isEmpty,
-                let words = JSONFault.words(for: bytes)
+                let words = JSONValue.syntaxError(in: bytes)
             {
                 throw SwarmError(.invalidArgument, words)
             }

@@ -1,5 +1,6 @@
 import APITypes
 import EngineHTTP
+import HostSystem
 import NIOHTTP1
 import Ports
 import SwarmCore
@@ -85,7 +86,7 @@ extension EngineRoutes {
             guard kept.isEmpty || !Lookup.matches(volume.labels, kept),
                 await node.volumes.volumeUsers(volume.name).isEmpty
             else { continue }
-            let held = await Self.bytes(under: volume.mountpoint)
+            let held = await TreeSize.fileBytes(under: volume.mountpoint)
             // One that a container got meanwhile is used.
             guard (try? await node.volumes.removeVolume(volume.name, force: false)) != nil else { continue }
             await publish("destroy", volume.name, driver: volume.driver)

@@ -1,6 +1,6 @@
 import DockerAPI
 import EngineHTTP
-import Glibc
+import FoundationEssentials
 import HostSystem
 import Logging
 import NIOSSL
@@ -58,14 +58,7 @@ struct APIListeners {
 
     /// Names that a client may call this machine by.
     private func names(_ host: String) -> Set<String> {
-        var buffer = [CChar](repeating: 0, count: 256)
-        var names: Set = ["localhost", host.lowercased()]
-        if unsafe gethostname(&buffer, buffer.count) == 0 {
-            let name = String(
-                decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
-            names.insert(name.lowercased())
-        }
-        return names
+        ["localhost", host.lowercased(), ProcessInfo.processInfo.hostName.lowercased()]
     }
 
     /// Nil if no address is served with TLS.

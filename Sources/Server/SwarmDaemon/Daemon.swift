@@ -21,7 +21,8 @@ package enum Daemon {
     package static func run(
         _ configuration: DaemonConfiguration, dashboardFiles: @escaping @Sendable () -> [String: String], logger: Logger
     ) async throws {
-        DaemonProcess.raiseDescriptorLimit()
+        // The usual 1,024 is too few for a node.
+        Posix.raiseDescriptorLimit()
         _ = signal(SIGPIPE, SIG_IGN)
         // Whoever serves and dials shares these threads. What they pass on goes to a thread of its own; where there are
         // fewer of them, more of it goes together.

@@ -19,13 +19,4 @@ package enum DaemonProcess {
         HTTPRoute.startEventLoops()
         RelayConnection.startEventLoops()
     }
-
-    /// Raises the soft limit on open files to the hard limit. The usual 1,024 is too few for a node.
-    static func raiseDescriptorLimit() {
-        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-        var limit = rlimit()
-        guard unsafe getrlimit(resource, &limit) == 0 else { return }
-        limit.rlim_cur = limit.rlim_max
-        _ = unsafe setrlimit(resource, &limit)
-    }
 }

@@ -19,7 +19,7 @@ package struct UnlockKey: Sendable, CustomStringConvertible {
 
     /// Reads a key as a person typed it, white space around it aside.
     package init(_ text: String) throws(SwarmError) {
-        let typed = Array(text.utf8).trimmingWhiteSpace
+        let typed = Array(text.utf8).trimmed { $0 == 0x20 || (0x09...0x0D).contains($0) }
         guard typed.starts(with: Self.prefix.utf8),
             let bytes = Base64.decode(Array(typed.dropFirst(Self.prefix.utf8.count)), padded: false),
             bytes.count == Self.byteCount
@@ -82,14 +82,5 @@ package struct UnlockKey: Sendable, CustomStringConvertible {
                 .resourceExhausted, "failed to derive a key from the unlock key, which needs 16 MiB of memory",
                 cause: error.description)
         }
-    }
-}
-
-extension [UInt8] {
-    fileprivate var trimmingWhiteSpace: ArraySlice<UInt8> {
-        func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
-        var slice = self.drop(while: isSpace)
-        while let last = slice.last, isSpace(last) { slice.removeLast() }
-        return slice
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import HostSystem
 import NIOCore
 import NIOHTTP1
 import Synchronization
@@ -75,20 +76,10 @@ enum HTTPDate {
     static func now() -> String {
         let second = time(nil)
         return cache.withLock { cached in
-            if cached.second != second { cached = (second, format(second)) }
+            if cached.second != second {
+                cached = (second, Posix.formatTime(second, as: "%a, %d %b %Y %T GMT", isLocal: false))
+            }
             return cached.text
         }
-    }
-
-    private static func format(_ second: Int) -> String {
-        var second = second
-        var parts = unsafe tm()
-        _ = unsafe gmtime_r(&second, &parts)
-        let days = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
-        let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-        func two(_ n: Int32) -> String { n < 10 ? "0\(n)" : "\(n)" }
-        let day = unsafe "\(days[Int(parts.tm_wday)]), \(two(parts.tm_mday)) \(months[Int(parts.tm_mon)])"
-        let clock = unsafe "\(two(parts.tm_hour)):\(two(parts.tm_min)):\(two(parts.tm_sec))"
-        return unsafe "\(day) \(parts.tm_year + 1900) \(clock) GMT"
     }
 }

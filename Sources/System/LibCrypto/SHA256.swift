@@ -1,4 +1,5 @@
 import COpenSSL
+import SwarmCore
 
 /// SHA-256 (FIPS 180-4) of what is fed to it, by OpenSSL's libcrypto.
 ///
@@ -39,16 +40,5 @@ import COpenSSL
         let hasher = SHA256()
         hasher.update(bytes)
         return hasher.finishAsDigest()
-    }
-}
-
-/// Lower-case hexadecimal.
-package enum Hexadecimal {
-    private static let digits = Array("0123456789abcdef".utf8)
-
-    package static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        var text: [UInt8] = []
-        for byte in bytes { text += [digits[Int(byte >> 4)], digits[Int(byte & 15)]] }
-        return String(decoding: text, as: UTF8.self)
     }
 }

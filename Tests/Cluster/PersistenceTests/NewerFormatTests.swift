@@ -40,7 +40,7 @@ import Testing
     @Test func `a newer record in the tail is not taken for a torn one`() throws {
         let round = try SQLiteLogStorage(path: scratch.database).state.round
         let record = RecordSeal(path: "", ring: nil).close([9], at: Place("", kind: 5, [round, 0]))
-        let head = Array("swarmlog".utf8) + [round, 0, UInt64(record.count)].flatMap(RecordSeal.bigEndian)
+        let head = Array("swarmlog".utf8) + [round, 0, UInt64(record.count)].flatMap(\.bigEndianBytes)
         Files.write(scratch.tail, head + record)
         expectRefusal(of: scratch.tail, version: 9)
     }

@@ -1,4 +1,5 @@
 import Store
+import SwarmCore
 import SwarmModel
 import Testing
 
@@ -24,7 +25,8 @@ import Testing
     @Test func `a snapshot has the caller's stacks and all nodes, and no environment`() throws {
         let (all, limited) = (digest.snapshot(for: .all), digest.snapshot(for: Self.shop))
         #expect(try JSON(all)["Services"].ids == ["ledger", "loose", "web"])
-        #expect(!all.json.contains("hunter2") && !limited.json.contains("ledger") && !limited.json.contains("loose"))
+        #expect(!all.compact.contains("hunter2"))
+        #expect(!limited.compact.contains("ledger") && !limited.compact.contains("loose"))
         #expect(try JSON(limited)["Tasks"].ids == ["web.1", "web.2"])
         #expect(try JSON(limited)["Nodes"].ids == ["n1", "n2"])
     }
@@ -34,7 +36,7 @@ import Testing
         try swarm.changeTask("web.2") { ($0.status.state, $0.status.err) = (.failed, error) }
         let members = digest.update(to: swarm.view).members(for: .all)
         let line = try JSON(members)
-        #expect(!members.json.contains("\n") && line.names == ["Services", "Tasks"])
+        #expect(!members.compact.contains("\n") && line.names == ["Services", "Tasks"])
         #expect(line["Tasks"].elements.map { $0["Err"].string } == [error])
         #expect(line["Services"].elements.map { [$0["Running"].double, $0["Desired"].double] } == [[1, 2]])
     }
@@ -114,6 +116,6 @@ import Testing
         let line = try JSON(digest.update(to: view).members(for: Self.shop))
         #expect(line["Cluster"].names == ["ID", "NodeID"])
         let older = digest.update(to: FakeSwarm().view)
-        #expect(older.members(for: .all).isEmpty)
+        #expect(older.members(for: .all) == [:])
     }
 }

@@ -104,7 +104,7 @@ enum JSON: Decodable, Equatable {
     case object([String: JSON])
 
     init(_ text: String) throws { self = try JSONDecoder().decode(JSON.self, from: Data(text.utf8)) }
-    init(_ object: JSONObject) throws { try self.init(object.json) }
+    init(_ object: JSONValue) throws { try self.init(object.compact) }
 
     init(from decoder: any Decoder) throws {
         let value = try decoder.singleValueContainer()

@@ -1,4 +1,5 @@
 import LibCrypto
+import SwarmCore
 import Testing
 
 @Suite struct X25519Tests {

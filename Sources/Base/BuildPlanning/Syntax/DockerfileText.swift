@@ -5,11 +5,7 @@ import SwarmCore
 extension StringProtocol {
     var scalars: ArraySlice<Unicode.Scalar> { Array(unicodeScalars)[...] }
 
-    var trimmed: String {
-        var text = scalars.drop(while: \.isSpace)
-        while text.last?.isSpace == true { text.removeLast() }
-        return text.string
-    }
+    var trimmed: String { scalars.trimmed(of: \.isSpace).string }
 
     /// Split at white space, whether it is in quotes or not.
     var fields: [String] { scalars.split(whereSeparator: \.isSpace).map(\.string) }

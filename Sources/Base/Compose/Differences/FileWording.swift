@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// Puts the changed fields of one object into the words of a stack file.
@@ -53,8 +54,7 @@ struct FileWording {
     /// A port is known by its numbers, so one that changes is removed and added. One line has all of them.
     private static func ports(_ items: [FieldPlace.Item]) -> Line? {
         func text(_ ports: [Value]) -> String? {
-            var seen: Set<String> = []
-            let texts: [String] = ports.map(FileValue.port).filter { seen.insert($0).inserted }
+            let texts: [String] = ports.map(FileValue.port).withoutRepeats
             return texts.isEmpty ? nil : texts.joined(separator: ", ")
         }
         return items.isEmpty

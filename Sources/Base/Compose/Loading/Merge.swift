@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Lays one file's tree over another's; both are in canonical form.
 struct Merge {
     let dialect: Dialect
@@ -183,8 +185,7 @@ struct Merge {
     }
 
     private func withoutRepeats(_ list: Value) -> Value {
-        var seen: Set<String> = []
-        return Value(.list((list.list ?? []).filter { seen.insert($0.fingerprint).inserted }), at: list.position)
+        Value(.list((list.list ?? []).withoutRepeats(by: \.fingerprint)), at: list.position)
     }
 
     /// The later of two items with equal fields stands, in the place of the earlier.

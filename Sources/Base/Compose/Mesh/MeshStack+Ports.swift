@@ -19,8 +19,7 @@ extension MeshStack.Member {
         } else {
             return nil
         }
-        var seen: Set<String> = []
-        return rules.isEmpty ? nil : rules.filter { seen.insert($0).inserted }.joined(separator: ",")
+        return rules.isEmpty ? nil : rules.withoutRepeats.joined(separator: ",")
     }
 
     private var ownRules: [AllowRule]? { service.option("allow.from")?.string.flatMap { try? AllowRule.list($0) } }

@@ -44,7 +44,6 @@ package struct LogEnvelope: Codable, Sendable, Equatable {
 
     /// An identifier of `digits` hexadecimal digits, unique for each record of each container.
     func identifier(at time: Int64, digits: Int) -> String {
-        let hex = String(UInt64(bitPattern: time), radix: 16)
-        return String((String(repeating: "0", count: 16 - hex.count) + hex + containerID).prefix(digits))
+        String((Identifier.hexadecimal(UInt64(bitPattern: time)) + containerID).prefix(digits))
     }
 }

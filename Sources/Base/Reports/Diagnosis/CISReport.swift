@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// The result of one recommendation of the CIS Docker Benchmark.
 package struct CISFinding: Sendable, Equatable, Codable {
     package enum Status: String, Sendable, Codable {
@@ -43,14 +45,11 @@ package struct CISReport: Sendable, Equatable, Codable {
 
     /// The report as `swarmctl doctor --cis` prints it.
     package var text: String {
-        func padded(_ word: String, _ width: Int) -> String {
-            word + String(repeating: " ", count: max(1, width - word.count))
-        }
         var lines: [String] = []
         for finding in findings {
             let status = finding.status == .problem ? "PROBLEM" : finding.status.rawValue
-            lines.append(padded(status, 9) + padded(finding.check, 6) + finding.message)
-            if let remedy = finding.remedy { lines.append(padded("", 15) + "Remedy: " + remedy) }
+            lines.append(status.padded(9) + (finding.check + " ").padded(6) + finding.message)
+            if let remedy = finding.remedy { lines.append("".padded(15) + "Remedy: " + remedy) }
         }
         let problems = count(.problem) == 1 ? "1 problem" : "\(count(.problem)) problems"
         return lines.joined(separator: "\n")

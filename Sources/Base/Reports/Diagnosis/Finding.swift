@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// One result of `swarmctl doctor`.
 package struct Finding: Sendable, Equatable, Codable {
     package enum Check: String, Sendable, Codable, CaseIterable {
@@ -71,15 +73,12 @@ package struct DoctorReport: Sendable, Equatable, Codable {
 
     /// The report as `swarmctl doctor` prints it.
     package var text: String {
-        func padded(_ word: String, _ width: Int) -> String {
-            word + String(repeating: " ", count: max(1, width - word.count))
-        }
         var lines: [String] = []
         for finding in findings {
             let status = finding.status == .problem ? "PROBLEM" : finding.status.rawValue
             let topic = finding.expiry == nil ? finding.check.rawValue : "expiry"
-            lines.append(padded(status, 9) + padded(topic, 13) + finding.message)
-            if let remedy = finding.remedy { lines.append(padded("", 22) + "Remedy: " + remedy) }
+            lines.append(status.padded(9) + (topic + " ").padded(13) + finding.message)
+            if let remedy = finding.remedy { lines.append("".padded(22) + "Remedy: " + remedy) }
         }
         let count = problems.count
         let summary = count == 0 ? "No problems" : count == 1 ? "1 problem" : "\(count) problems"

@@ -16,6 +16,18 @@ extension JSONValue {
                 .invalidArgument, "line \(line): \(file.isDamaged(file.lines[line - 1]) ? UserText.damage : advice)")
         }
     }
+
+    /// Says what makes a text no JSON as Go's decoder does, because clients' own tests compare the words.
+    /// - Returns: nil for JSON, and when there are no better words than that the text is no JSON.
+    package static func syntaxError(in bytes: [UInt8]) -> String? {
+        var reader = JSONReader(rest: bytes[...])
+        guard (try? reader.value(depth: 0)) == nil else {
+            reader.skipSpace()
+            return reader.rest.isEmpty ? nil : "unexpected content after JSON"
+        }
+        guard let place = reader.place, let byte = reader.rest.first else { return nil }
+        return "invalid JSON: invalid character '\(Character(Unicode.Scalar(byte)))' \(place)"
+    }
 }
 
 /// A recursive-descent reader; nesting is bounded so that no answer exhausts the stack.
@@ -25,6 +37,8 @@ private struct JSONReader {
 
     /// What is not read yet.
     var rest: ArraySlice<UInt8>
+    /// Go's words for where the next byte was refused. Nil inside a string, a number or a literal.
+    var place: String?
 
     mutating func document() throws(SwarmError) -> JSONValue {
         let value = try value(depth: 0)
@@ -33,13 +47,14 @@ private struct JSONReader {
         return value
     }
 
-    private func malformed() -> SwarmError {
-        SwarmError(.unknown, "the daemon's response is not JSON: unexpected byte at offset \(rest.startIndex)")
+    private mutating func malformed(_ place: String? = nil) -> SwarmError {
+        self.place = place
+        return SwarmError(.unknown, "the daemon's response is not JSON: unexpected byte at offset \(rest.startIndex)")
     }
 
     private var next: UInt8? { rest.first }
 
-    private mutating func skipSpace() { rest = rest.drop { $0 == 0x20 || $0 == 0x09 || $0 == 0x0a || $0 == 0x0d } }
+    mutating func skipSpace() { rest = rest.drop { $0 == 0x20 || $0 == 0x09 || $0 == 0x0a || $0 == 0x0d } }
 
     private mutating func take(_ text: String) -> Bool {
         guard rest.starts(with: text.utf8) else { return false }
@@ -47,7 +62,7 @@ private struct JSONReader {
         return true
     }
 
-    private mutating func value(depth: Int) throws(SwarmError) -> JSONValue {
+    mutating func value(depth: Int) throws(SwarmError) -> JSONValue {
         guard depth < Self.depthMax else { throw malformed() }
         skipSpace()
         switch next {
@@ -57,14 +72,15 @@ private struct JSONReader {
         case UInt8(ascii: "t"): if take("true") { return .bool(true) }
         case UInt8(ascii: "f"): if take("false") { return .bool(false) }
         case UInt8(ascii: "n"): if take("null") { return .null }
-        case let byte? where byte == UInt8(ascii: "-") || (0x30...0x39).contains(byte): return number()
-        default: break
+        case let byte? where byte == UInt8(ascii: "-") || (0x30...0x39).contains(byte): return try number()
+        default: throw malformed("looking for beginning of value")
         }
         throw malformed()
     }
 
-    private mutating func number() -> JSONValue {
+    private mutating func number() throws(SwarmError) -> JSONValue {
         let digits = rest.prefix { "0123456789+-.eE".utf8.contains($0) }
+        guard let last = digits.last, (0x30...0x39).contains(last) else { throw malformed() }
         rest = rest[digits.endIndex...]
         return .number(String(decoding: digits, as: UTF8.self))
     }
@@ -78,7 +94,7 @@ private struct JSONReader {
             elements.append(try value(depth: depth + 1))
             skipSpace()
             if take("]") { return .array(elements) }
-            guard take(",") else { throw malformed() }
+            guard take(",") else { throw malformed("after array element") }
         }
     }
 
@@ -89,14 +105,14 @@ private struct JSONReader {
         if take("}") { return .object([]) }
         while true {
             skipSpace()
-            guard next == UInt8(ascii: "\"") else { throw malformed() }
+            guard next == UInt8(ascii: "\"") else { throw malformed("looking for beginning of object key string") }
             let key = try string()
             skipSpace()
-            guard take(":") else { throw malformed() }
+            guard take(":") else { throw malformed("after object key") }
             members.append(JSONMember(key, try value(depth: depth + 1)))
             skipSpace()
             if take("}") { return .object(members) }
-            guard take(",") else { throw malformed() }
+            guard take(",") else { throw malformed("after object key:value pair") }
         }
     }
 

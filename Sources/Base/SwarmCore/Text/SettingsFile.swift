@@ -34,11 +34,11 @@ package struct SettingsFile: Sendable {
             guard !Self.isBlankOrComment(first) else { continue }
             var entry = Entry(first, line: index + 1)
             var (joined, count) = (String(first), 1)
-            while entry.comment == nil, joined[...].stripped.hasSuffix("\\"), count < Self.continuedLinesMax,
+            while entry.comment == nil, joined.trimmed.hasSuffix("\\"), count < Self.continuedLinesMax,
                 let next = rest.first?.element, !Self.isBlankOrComment(next),
                 !Entry(next, line: 0).name.hasPrefix("SWARMD_")
             {
-                (joined, count) = ("\(joined[...].stripped.dropLast())\(next)", count + 1)
+                (joined, count) = ("\(joined.trimmed.dropLast())\(next)", count + 1)
                 rest.removeFirst()
                 entry = Entry(joined[...], line: index + 1)
             }
@@ -48,7 +48,7 @@ package struct SettingsFile: Sendable {
 
     private static let continuedLinesMax = 200
 
-    private static func isBlankOrComment(_ line: Substring) -> Bool { line.stripped.first.map("#;".contains) ?? true }
+    private static func isBlankOrComment(_ line: Substring) -> Bool { line.trimmed.first.map("#;".contains) ?? true }
 }
 
 extension SettingsFile.Entry {
@@ -58,10 +58,10 @@ extension SettingsFile.Entry {
         let parts: [Substring] = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let words: [Substring] = parts[0].split(maxSplits: 1, whereSeparator: \.isWhitespace)
         self.line = line
-        name = String((words.count == 2 && words[0] == "export" ? words[1] : parts[0]).stripped)
+        name = (words.count == 2 && words[0] == "export" ? words[1] : parts[0]).trimmed
         written = parts.count == 2 ? String(parts[1]) : nil
         guard parts.count == 2 else { return }
-        let body: Substring = parts[1].stripped
+        let body: Substring = parts[1].trimmed(of: \.isWhitespace)
         if body.first == "\"" || body.first == "'" { readQuoted(body) } else { readPlain(parts[1]) }
         if body.first != "'", value.contains("${") || value.contains("$(") {
             warnings.append("variables and commands are not replaced; put the value in single quotes to keep the $")
@@ -81,7 +81,7 @@ extension SettingsFile.Entry {
         var rest: Substring = body.dropFirst()
         while let character = rest.popFirst() {
             if character == body.first {
-                rest = rest.stripped
+                rest = rest.trimmed(of: \.isWhitespace)
                 if rest.first == "#" { comment = String(rest) }
                 if rest.isEmpty || comment != nil { return }
                 break
@@ -97,10 +97,10 @@ extension SettingsFile.Entry {
         // A # directly after the = is part of the value.
         let start: Substring.Index? = UserText.commentStart(
             in: written.drop { !$0.isWhitespace && written.first == "#" })
-        var body: Substring = written.stripped
+        var body: Substring = written.trimmed(of: \.isWhitespace)
         if let start {
-            body = written[..<start].stripped
-            comment = String(written[start...].stripped)
+            body = written[..<start].trimmed(of: \.isWhitespace)
+            comment = written[start...].trimmed
             if let next = comment?.dropFirst().first, !next.isWhitespace, next != "#" {
                 warnings.append(
                     "the text from # on is read as a comment; put a space after the #, or the value in quotes")
@@ -122,13 +122,4 @@ extension SettingsFile.Entry {
     }
 
     private static func isQuote(_ character: Character) -> Bool { character == "\"" || curlyQuotes.contains(character) }
-}
-
-extension Substring {
-    /// Without the white space at its ends, which includes no-break spaces.
-    fileprivate var stripped: Substring {
-        var text: Substring = drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return text
-    }
 }

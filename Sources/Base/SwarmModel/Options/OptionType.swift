@@ -31,7 +31,7 @@ struct OptionType<Value: Sendable & Equatable>: Sendable {
     func parse(_ text: String) throws(SwarmError) -> Value {
         var detail = ""
         do {
-            if let value = try convert(text.trimmingSpaces) { return value }
+            if let value = try convert(text.trimmed) { return value }
         } catch {
             detail = " (\(error))"
         }
@@ -100,19 +100,11 @@ extension OptionType where Value == [DeviceOption] {
                 if text.split(separator: ",").contains(where: { DeviceClaim.isQualifiedName(String($0)) }) {
                     throw SwarmError(.invalidArgument, "the name of a CDI device belongs in container.cdi-devices")
                 }
-                let devices = try text.split(separator: ",").map { try DeviceOption(String($0).trimmingSpaces) }
+                let devices = try text.split(separator: ",").map { try DeviceOption(String($0).trimmed) }
                 if let relative = devices.first(where: { !$0.hostPath.hasPrefix("/") }) {
                     throw SwarmError(.invalidArgument, "\(relative.hostPath) is not an absolute path")
                 }
                 return devices.count <= maximum && !text.utf8.contains(0) ? devices : nil
             })
-    }
-}
-
-extension String {
-    fileprivate var trimmingSpaces: String {
-        var rest = drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return String(rest)
     }
 }

@@ -1,3 +1,5 @@
+import FoundationEssentials
+import HostSystem
 import NIOCore
 import SwarmCore
 
@@ -7,9 +9,7 @@ import SwarmCore
 
 /// This machine's files, for copying.
 enum LocalFile {
-    static func reason(_ code: CInt) -> String {
-        code == ENOENT ? "no such file or directory" : unsafe String(cString: strerror(code)).lowercasedFirst
-    }
+    static func reason(_ code: CInt) -> String { SystemError(code).description }
 
     /// Whether there is a folder behind a path, links followed; nil when there is nothing.
     static func isFolder(_ path: String) -> Bool? {
@@ -26,18 +26,9 @@ enum LocalFile {
     }
 
     static func names(in folder: String) throws(SwarmError) -> [String] {
-        guard let stream = unsafe opendir(folder) else {
-            throw SwarmError(.permissionDenied, "open \(folder): \(reason(errno))")
+        do { return try FileManager.default.contentsOfDirectory(atPath: folder).sorted() } catch {
+            throw SwarmError(.permissionDenied, "open \(folder): \(error)")
         }
-        defer { unsafe closedir(stream) }
-        var names: [String] = []
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe $0.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
-            }
-            if name != "." && name != ".." { names.append(name) }
-        }
-        return names.sorted()
     }
 
     static func target(of link: String) throws(SwarmError) -> String {
@@ -65,12 +56,8 @@ enum LocalFile {
     }
 
     static func write(_ bytes: [UInt8], to descriptor: CInt, _ path: String) throws(SwarmError) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 && errno == EINTR { continue }
-            guard count > 0 else { throw SwarmError(.resourceExhausted, "write \(path): \(reason(errno))") }
-            rest = rest.dropFirst(count)
+        guard Posix.writeAll(bytes, to: descriptor) else {
+            throw SwarmError(.resourceExhausted, "write \(path): \(reason(errno))")
         }
     }
 }

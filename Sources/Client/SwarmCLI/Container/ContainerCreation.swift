@@ -203,12 +203,7 @@ package struct ContainerCreation: Sendable {
 
     /// The engine does not know where its client is.
     private func absolute(_ path: String) -> String {
-        var parts: [Substring] = []
-        let whole = (environment["PWD"] ?? "") + "/" + path
-        for part in whole.split(separator: "/") where part != "." {
-            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-        }
-        return "/" + parts.joined(separator: "/")
+        ContainerPath.normalized((environment["PWD"] ?? "") + "/" + path)
     }
 
     private func addPorts(_ body: inout ContainerBody) throws(SwarmError) {

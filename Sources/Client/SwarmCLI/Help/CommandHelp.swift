@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// `--help` and refusals, from the same declarations that parsing uses.
 package struct CommandHelp {
     package var command: Command

@@ -32,10 +32,9 @@ struct MigrationAdvice {
 
     /// The steps for the services that the target does not have yet.
     func steps(for services: [Service]) -> [String] {
-        var seen: Set<String> = []
         let storage = VolumeMigration(source: source, target: target).steps(for: services)
         let steps = storage + services.flatMap(portSteps) + services.flatMap(featureSteps)
-        return (steps + imageSteps(services)).filter { seen.insert($0).inserted }
+        return (steps + imageSteps(services)).withoutRepeats
     }
 
     func swarmSteps(_ matching: NodeMatching) -> [String] {
@@ -137,10 +136,5 @@ struct MigrationAdvice {
     static func list(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
 
     /// Quotes the words for a shell, because users paste these commands.
-    static func command(_ words: [String]) -> String {
-        words.map { word in
-            let isPlain = word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || "-_./:=@,+".contains($0) }
-            return isPlain && !word.isEmpty ? word : "'" + word.replacing("'", with: "'\\''") + "'"
-        }.joined(separator: " ")
-    }
+    static func command(_ words: [String]) -> String { words.map(\.shellWord).joined(separator: " ") }
 }

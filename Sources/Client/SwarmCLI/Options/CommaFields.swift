@@ -55,14 +55,6 @@ extension String {
         guard let equals = firstIndex(of: "=") else { return (self, nil) }
         return (String(self[..<equals]), String(self[index(after: equals)...]))
     }
-
-    /// Without white space at either end.
-    var trimmed: String {
-        var text = self[...]
-        while text.first?.isWhitespace == true { text.removeFirst() }
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return String(text)
-    }
 }
 
 /// Splits a command line into words as a shell does: quotes, backslashes, no expansion.

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// SHA-256 (FIPS 180-4) of a short text, for people to compare; no secret depends on it.
 enum Digest {
     /// In hexadecimal.
@@ -7,12 +9,9 @@ enum Digest {
         ]
         var padded = message + [0x80]
         while padded.count % 64 != 56 { padded.append(0) }
-        padded += (0..<8).reversed().map { UInt8(truncatingIfNeeded: (message.count * 8) >> ($0 * 8)) }
+        padded += UInt64(message.count * 8).bigEndianBytes
         for start in stride(from: 0, to: padded.count, by: 64) { mix(padded[start..<start + 64], into: &state) }
-        return state.map { word in
-            let digits = String(word, radix: 16)
-            return String(repeating: "0", count: 8 - digits.count) + digits
-        }.joined()
+        return Hexadecimal.encode(state.flatMap(\.bigEndianBytes))
     }
 
     private static func mix(_ block: ArraySlice<UInt8>, into state: inout [UInt32]) {

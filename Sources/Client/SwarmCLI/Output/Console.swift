@@ -1,3 +1,6 @@
+import FoundationEssentials
+import HostSystem
+import SwarmCore
 import Synchronization
 
 #if canImport(Glibc)
@@ -109,44 +112,20 @@ package final class Console: Sendable {
     }
 
     private func send(_ bytes: [UInt8], to descriptor: CInt) {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = unsafe rest.withUnsafeBytes {
-                unsafe Glibc.write(descriptor, $0.baseAddress, $0.count)
-            }
-            if count < 0 && errno == EINTR { continue }
-            if count <= 0, !exitsOnLoss.load(ordering: .relaxed) { return isLost.store(true, ordering: .relaxed) }
-            // Nobody reads any more, or the disk is full: there is nobody left to tell.
-            if count <= 0 { exit(errno == EPIPE ? 0 : 1) }
-            rest = rest.dropFirst(count)
-        }
+        guard !Posix.writeAll(bytes, to: descriptor) else { return }
+        guard exitsOnLoss.load(ordering: .relaxed) else { return isLost.store(true, ordering: .relaxed) }
+        // Nobody reads any more, or the disk is full: there is nobody left to tell.
+        exit(errno == EPIPE ? 0 : 1)
     }
 }
 
 /// The process's environment as a dictionary.
 package enum ProcessEnvironment {
-    package static var current: [String: String] {
-        var values: [String: String] = [:]
-        var next = unsafe environ
-        while let entry = unsafe next.pointee {
-            let (key, value) = unsafe String(cString: entry).keyAndValue
-            values[key] = value ?? ""
-            unsafe next = next.advanced(by: 1)
-        }
-        return values
-    }
+    package static var current: [String: String] { ProcessInfo.processInfo.environment }
 }
 
 /// Wall-clock time.
 package enum WallClock {
-    package static var nanoseconds: Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-    }
-    package static var monotonicNanoseconds: Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_MONOTONIC, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-    }
+    package static var nanoseconds: Int64 { Posix.nanoseconds(on: CLOCK_REALTIME) }
+    package static var monotonicNanoseconds: Int64 { Posix.nanoseconds(on: CLOCK_MONOTONIC) }
 }

@@ -65,13 +65,7 @@ package struct Listing: Sendable {
         return Table.aligned(lines)
     }
 
-    private func cell(_ row: [String: JSONValue], _ key: String) -> String {
-        switch row[key] {
-        case .string(let text): text
-        case nil, .null?: ""
-        case let other?: other.compact
-        }
-    }
+    private func cell(_ row: [String: JSONValue], _ key: String) -> String { row[key]?.cellText ?? "" }
 
     private func document(_ row: [String: JSONValue]) -> JSONValue {
         .object(
@@ -182,4 +176,9 @@ package enum ListFlags {
     )
     package static let quiet = Flag("quiet", short: "q", .bool, "Only display IDs")
     package static let noTruncation = Flag("no-trunc", .bool, "Do not truncate output")
+}
+
+extension JSONValue {
+    /// A string is shown without its quotes, and null as nothing.
+    var cellText: String { text ?? (self == .null ? "" : compact) }
 }

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// Turns progress lines into what is written: redrawn in place on a terminal, only changes elsewhere.
 package struct ProgressDisplay: Sendable {
     private let isTerminal: Bool

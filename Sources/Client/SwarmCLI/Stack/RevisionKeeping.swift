@@ -76,11 +76,7 @@ enum RevisionKeeping {
     /// `user@host`, as this machine knows them.
     static func author(_ environment: [String: String]) -> String {
         let names = ["SUDO_USER", "USER", "LOGNAME"].compactMap { environment[$0] }.filter { !$0.isEmpty }
-        var buffer = [CChar](repeating: 0, count: Int(HOST_NAME_MAX) + 1)
-        let isKnown = unsafe gethostname(&buffer, buffer.count - 1) == 0
-        let bytes = buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
-        let host = isKnown ? String(decoding: bytes, as: UTF8.self) : "unknown"
-        return "\(names.first ?? "uid \(getuid())")@\(host)"
+        return "\(names.first ?? "uid \(getuid())")@\(ProcessInfo.processInfo.hostName)"
     }
 }
 

@@ -1,3 +1,4 @@
+import SwarmCore
 package import SwarmModel
 
 /// The `traefik.*` labels of one service.
@@ -111,8 +112,7 @@ package struct RouteLabels: Sendable {
         guard let named = setting("service", of: router)?.references else {
             return portsByTransport[router.transport] ?? []
         }
-        var seen: Set<Object> = []
-        return named.filter { seen.insert($0).inserted }.flatMap { settings(of: $0) }.compactMap(Self.port)
+        return named.withoutRepeats.flatMap { settings(of: $0) }.compactMap(Self.port)
     }
 
     /// Whether the label names the port of a Traefik service's servers.

@@ -64,9 +64,8 @@ package struct BackupCoverage {
     package func schedules(saving name: String) -> [Service] {
         schedulesByName.value(for: name) {
             let group: Group = groups.value(for: name) { self.group(around: name) }
-            var seen: Set<ObjectID> = []
             let all: [Service] = (group.copies + group.dumps[name, default: []]).sorted { $0.id < $1.id }
-                .filter { seen.insert($0.id).inserted }
+                .withoutRepeats(by: \.id)
             guard all.count > 1 else { return all }
             let own: Set<ObjectID> = Set(followers(ofVolume: name).map(\.service))
             return all.filter { own.contains($0.id) } + all.filter { !own.contains($0.id) }
@@ -153,8 +152,7 @@ package struct BackupCoverage {
                 }
             }
         }
-        var savers: Set<ObjectID> = []
-        group.copies = group.copies.filter { savers.insert($0.id).inserted }
+        group.copies = group.copies.withoutRepeats(by: \.id)
         for other in seen where other != name { _ = groups.value(for: other) { group } }
         return group
     }

@@ -23,11 +23,10 @@ package struct DataRisks {
 
     /// The same for several services, which judges each service once.
     package func warnings(about services: [Service], _ after: VolumeFacts) -> [String] {
-        var seen: Set<ObjectID> = []
         let all: [Service] = services.flatMap { [$0] + neighbours(of: $0, in: after.store) }
         let change = DataChange(from: before, to: after, for: principal)
         let harms: [String] = services.flatMap { change.harms(of: $0) }.map(\.text)
-        let others: [String] = all.filter { seen.insert($0.id).inserted }.flatMap { new -> [String] in
+        let others: [String] = all.withoutRepeats(by: \.id).flatMap { new -> [String] in
             let verdicts: [MountVerdict] = MountJudge(new, after).verdicts()
             guard let old = store.services[new.id] else { return verdicts.flatMap(\.warnings) }
             let former: [MountVerdict] = MountJudge(old, before).verdicts()

@@ -1,4 +1,5 @@
 import HashTreeCollections
+import SwarmCore
 package import SwarmModel
 
 /// Finds the services' mounts that can have a volume's name, without reading their other mounts.
@@ -129,15 +130,8 @@ package struct MountIndex: Sendable {
 
     /// Where the service's mounts are, or belong.
     private static func range(of service: ObjectID, in users: [VolumeIndex.User]) -> Range<Int> {
-        func count(while isBefore: (ObjectID) -> Bool) -> Int {
-            var (low, high): (Int, Int) = (0, users.count)
-            while low < high {
-                let middle: Int = (low + high) / 2
-                if isBefore(users[middle].service) { low = middle + 1 } else { high = middle }
-            }
-            return low
-        }
-        return count { $0 < service }..<count { $0 <= service }
+        let start = users.indices.partitionPoint { users[$0].service >= service }
+        return start..<users.indices.partitionPoint { users[$0].service > service }
     }
 
     private static func note(_ parts: [String], isUsed: Bool, in table: inout TreeDictionary<String, TreeSet<[String]>>)

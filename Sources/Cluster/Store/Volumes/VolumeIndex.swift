@@ -244,9 +244,8 @@ extension ObjectStore {
             }
             return record.applies(to: service, in: self) ? name : nil
         }
-        var seen: Set<String> = []
         // It takes one pass to sort what is in order.
-        return (names + own.map(\.name)).filter { seen.insert($0).inserted }.sorted()
+        return (names + own.map(\.name)).withoutRepeats.sorted()
     }
 
     /// Those of a version of the service, and of its sidecars.

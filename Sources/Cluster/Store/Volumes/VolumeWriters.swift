@@ -132,8 +132,7 @@ package struct VolumeWriters {
     }
 
     private static func sorted(_ tasks: [SwarmTask]) -> [SwarmTask] {
-        var seen: Set<ObjectID> = []
-        return tasks.filter { seen.insert($0.id).inserted }.sorted { $0.id < $1.id }
+        tasks.withoutRepeats(by: \.id).sorted { $0.id < $1.id }
     }
 }
 

@@ -11,12 +11,7 @@ struct ImagePolicyCheck {
     let caller: Principal
 
     func check(_ actions: [StoreAction]) throws(SwarmError) {
-        for action in actions {
-            switch action {
-            case .create(.service(let service)), .update(.service(let service)): try check(service)
-            default: break
-            }
-        }
+        for service in actions.compactMap(\.writtenService) { try check(service) }
     }
 
     private func check(_ service: Service) throws(SwarmError) {

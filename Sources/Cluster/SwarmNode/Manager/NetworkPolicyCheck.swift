@@ -8,12 +8,7 @@ struct NetworkPolicyCheck {
 
     /// Checks the services that a request writes, which covers rollbacks too.
     func check(_ actions: [StoreAction]) throws(SwarmError) {
-        for action in actions {
-            switch action {
-            case .create(.service(let service)), .update(.service(let service)): try check(service)
-            default: break
-            }
-        }
+        for service in actions.compactMap(\.writtenService) { try check(service) }
     }
 
     /// Tells the caller of an update that it will not reach the quarantined tasks.

@@ -12,12 +12,7 @@ struct PlacementCheck {
     /// Checks the services that a request writes, which covers rollbacks too. Returns warnings.
     func check(_ actions: [StoreAction]) throws(SwarmError) -> [String] {
         var warnings: [String] = []
-        for action in actions {
-            switch action {
-            case .create(.service(let service)), .update(.service(let service)): warnings += try check(service)
-            default: break
-            }
-        }
+        for service in actions.compactMap(\.writtenService) { warnings += try check(service) }
         return warnings
     }
 

@@ -1,10 +1,12 @@
+import SwarmCore
+
 /// The networks that every node has of its own: no object of the store stands for them.
 package enum PredefinedNetwork {
     package static let names = ["bridge", "host", "none"]
 
     /// 64 hexadecimal digits, as local networks have: the name's own bytes, repeated, so that they stay the same.
     package static func identifier(of name: String) -> String {
-        let digits = name.utf8.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        let digits = Hexadecimal.encode(name.utf8)
         return String(String(repeating: digits, count: 64 / digits.count + 1).prefix(64))
     }
 

@@ -1,3 +1,4 @@
+import HostSystem
 package import SwarmCore
 package import SwarmModel
 
@@ -50,7 +51,7 @@ extension RuntimeConfiguration {
         guard let serviceSockets else { throw SwarmError(.unimplemented, "this daemon serves no sockets for api.role") }
         let bind = LimitedBind(
             source: source, adminSockets: serviceSockets.adminSockets, directory: serviceSockets.directory,
-            resolve: ContainerdRuntimeService.realPath)
+            resolve: Posix.realPath)
         switch bind {
         case .unchanged: return nil
         case .ownSocket: return try serviceSockets.socket(for: grant)

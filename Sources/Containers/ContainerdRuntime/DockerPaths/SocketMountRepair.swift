@@ -65,7 +65,7 @@ package struct SocketMountRepair: Sendable {
     static func fileName(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
     private func repair(_ target: Target, _ sockets: [String]) throws(SwarmError) {
-        let resolve = ContainerdRuntimeService.realPath
+        let resolve = Posix.realPath
         guard let file = resolve(target.source), sockets.contains(where: { resolve($0) == file }) else { return }
         let namespace = unsafe open("/proc/\(target.pid)/ns/mnt", O_RDONLY | O_CLOEXEC)
         guard namespace >= 0 else { return }
@@ -73,7 +73,7 @@ package struct SocketMountRepair: Sendable {
         // The container may have exited, and another process may have its ID.
         guard ContainerProcess(pid: target.pid, containerID: target.containerID).signal(0) else { return }
         if unsafe clinux_replace_socket_mount(namespace, target.source, target.destination, target.isReadOnly) < 0 {
-            throw SwarmError(.internal, "mount \(target.destination): \(SystemText.error(errno))")
+            throw SwarmError(.internal, "mount \(target.destination): \(SystemError(errno))")
         }
     }
 }

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 import Synchronization
 import SwarmCore
 
@@ -21,17 +22,8 @@ final class DescriptorPoller: @unchecked Sendable {
     private let poll = clinux_epoll_create()
 
     init() {
-        let retained = unsafe Unmanaged.passRetained(self).toOpaque()
-        var thread = pthread_t()
-        let status = unsafe pthread_create(
-            &thread, nil,
-            { raw in
-                guard let raw = unsafe raw else { return nil }
-                unsafe Unmanaged<DescriptorPoller>.fromOpaque(raw).takeRetainedValue().run()
-                return nil
-            }, retained)
-        precondition(status == 0, "pthread_create failed: the host's thread limit is reached")
-        pthread_detach(thread)
+        let isStarted = PosixThread.detach { self.run() }
+        precondition(isStarted, "pthread_create failed: the host's thread limit is reached")
     }
 
     /// Returns when one of the descriptors is ready, `timeout` has passed, ``interrupt(_:)`` was called or the task

@@ -41,16 +41,10 @@ package enum LeaseGuard {
         return lseek(file.number, 0, SEEK_END) > 8
     }
 
-    static func nanoseconds(on clock: Int32) -> Int64 {
-        var time = timespec()
-        unsafe clock_gettime(clock, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-    }
-
     /// A lease that cannot be read has ended.
     private static func remaining(_ lease: Int32) -> Int64 {
         var end: Int64 = 0
         _ = unsafe pread(lease, &end, 8, 0)
-        return max(end, 0) - nanoseconds(on: CLOCK_BOOTTIME)
+        return max(end, 0) - Posix.nanoseconds(on: CLOCK_BOOTTIME)
     }
 }

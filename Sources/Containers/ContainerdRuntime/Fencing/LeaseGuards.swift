@@ -11,12 +11,12 @@ struct LeaseGuards {
     private var suspension: (nanoseconds: Int64, since: Instant) = (Self.timeSuspended, .zero)
 
     private static var timeSuspended: Int64 {
-        LeaseGuard.nanoseconds(on: CLOCK_BOOTTIME) - LeaseGuard.nanoseconds(on: CLOCK_MONOTONIC)
+        Posix.nanoseconds(on: CLOCK_BOOTTIME) - Posix.nanoseconds(on: CLOCK_MONOTONIC)
     }
 
     /// The term's end on `CLOCK_BOOTTIME`; nil if it is over, or the machine may have been suspended during it.
     mutating func end(of term: Range<Instant>) -> Int64? {
-        let now = Instant(nanoseconds: LeaseGuard.nanoseconds(on: CLOCK_MONOTONIC))
+        let now = Instant(nanoseconds: Posix.nanoseconds(on: CLOCK_MONOTONIC))
         if Self.timeSuspended > suspension.nanoseconds + 100_000_000 { suspension = (Self.timeSuspended, now) }
         guard term.lowerBound >= suspension.since, term.contains(now) else { return nil }
         return term.upperBound.nanoseconds + suspension.nanoseconds

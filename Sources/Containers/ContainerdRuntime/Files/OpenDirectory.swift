@@ -1,5 +1,6 @@
 import CLinux
 package import Glibc
+import HostSystem
 
 /// A file name or relative path as the kernel stores it. It need not be UTF-8.
 package struct FileName: Sendable, Hashable, CustomStringConvertible {
@@ -21,7 +22,7 @@ package struct FileError: Error, CustomStringConvertible {
 
     package init(number: Int32, name: FileName) { (self.number, self.name) = (number, name) }
 
-    package var description: String { "\(name): \(SystemText.error(number))" }
+    package var description: String { "\(name): \(SystemError(number))" }
 
     /// Returns the result of a system call, or throws `errno` if it is negative.
     @discardableResult

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 package import SwarmCore
 
 /// Writes the entries of an untrusted archive below a root that they cannot leave, even if another process changes the
@@ -13,7 +14,7 @@ package struct TreeWriter: Sendable {
         fileprivate let entry: TarEntry, path: String, folder: OpenDirectory, temporary: String, descriptor: Int32
 
         package func write(_ bytes: [UInt8]) throws(SwarmError) {
-            guard InPlaceFile.writeAll(bytes, to: descriptor) else { throw ContainerTree.failure("write", path) }
+            guard Posix.writeAll(bytes, to: descriptor) else { throw ContainerTree.failure("write", path) }
         }
 
         /// Call it once. An incomplete file is removed.

@@ -1,5 +1,6 @@
 import Execution
 import Glibc
+import HostSystem
 import Logging
 import Ports
 import SwarmCore
@@ -16,11 +17,7 @@ struct HealthWatch: Sendable {
 /// Runs health checks in containers and tells what they find.
 extension ContainerdRuntimeService {
     /// Monotonic time, for deadlines.
-    static func monotonicTime() -> Instant {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_MONOTONIC, &time)
-        return Instant(nanoseconds: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
-    }
+    static func monotonicTime() -> Instant { Instant(nanoseconds: Posix.nanoseconds(on: CLOCK_MONOTONIC)) }
 
     static func wallTime() -> Timestamp { Timestamp(nanoseconds: ImageService.wallClock()) }
 

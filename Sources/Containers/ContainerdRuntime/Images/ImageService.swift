@@ -451,9 +451,5 @@ package actor ImageService {
         return error
     }
 
-    static func wallClock() -> Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
-    }
+    static func wallClock() -> Int64 { Posix.nanoseconds(on: CLOCK_REALTIME) }
 }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 
@@ -167,13 +168,6 @@ enum TextFile {
         let file: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return nil }
         defer { close(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count: Int = unsafe Glibc.read(file, &chunk, 4096)
-            if count == 0 { return String(decoding: bytes, as: UTF8.self) }
-            guard count > 0 || errno == EINTR else { return nil }
-            bytes += chunk.prefix(max(count, 0))
-        }
+        return Posix.readAll(file).map { String(decoding: $0, as: UTF8.self) }
     }
 }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 
 /// What `ps -ef` tells of a process, read from /proc.
@@ -79,14 +80,7 @@ enum ProcessTable {
 
     /// Time of day, or the date of what is older than a day, as ps writes it.
     private static func clock(_ seconds: Int) -> String {
-        var moment = seconds
-        var parts = unsafe tm()
-        _ = unsafe localtime_r(&moment, &parts)
-        if Int(Glibc.time(nil)) - seconds < 86_400 {
-            return unsafe "\(two(Int(parts.tm_hour))):\(two(Int(parts.tm_min)))"
-        }
-        let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-        return unsafe "\(months[Int(parts.tm_mon) % 12])\(two(Int(parts.tm_mday)))"
+        Posix.formatTime(seconds, as: Int(Glibc.time(nil)) - seconds < 86_400 ? "%H:%M" : "%b%d", isLocal: true)
     }
 }
 

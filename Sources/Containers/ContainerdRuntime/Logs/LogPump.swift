@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 import LogDrivers
 import Ports
 import Synchronization
@@ -36,17 +37,8 @@ package final class LogPump: @unchecked Sendable {
     package init(observer: (any OutputPipeObserver)? = nil) {
         self.observer = observer
         poll = clinux_epoll_create()
-        let retained = unsafe Unmanaged.passRetained(self).toOpaque()
-        var thread = pthread_t()
-        let status = unsafe pthread_create(
-            &thread, nil,
-            { raw in
-                guard let raw = unsafe raw else { return nil }
-                unsafe Unmanaged<LogPump>.fromOpaque(raw).takeRetainedValue().run()
-                return nil
-            }, retained)
-        precondition(status == 0, "pthread_create failed: the host's thread limit is reached")
-        pthread_detach(thread)
+        let isStarted = PosixThread.detach { self.run() }
+        precondition(isStarted, "pthread_create failed: the host's thread limit is reached")
     }
 
     /// Reads one container's pipes until their writers are gone. A FIFO that is being read already is skipped.

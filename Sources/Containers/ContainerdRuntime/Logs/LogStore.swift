@@ -96,9 +96,7 @@ struct LogStore {
     }
 
     private static func origin(of record: ContainerRecord) -> LogOrigin {
-        var name = [UInt8](repeating: 0, count: 256)
-        unsafe gethostname(&name, name.count - 1)
-        let hostname = String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
+        let hostname = ProcessInfo.processInfo.hostName
         var origin: LogOrigin = LogOrigin(record.info(state: .created, pid: nil), hostname: hostname)
         if let service = record.serviceName {
             origin.task = TaskOrigin(stack: record.stack, service: service, task: record.name, node: record.nodeName)

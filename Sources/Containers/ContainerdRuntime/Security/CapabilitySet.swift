@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// Docker's rules for `--cap-add` and `--cap-drop`.
@@ -12,8 +13,7 @@ enum CapabilitySet {
         let dropped = Set(drop.map(CapabilityName.normalized))
         if added.contains("ALL") { return available.filter { !dropped.contains($0) } }
         let kept = dropped.contains("ALL") ? [] : SpecificationBuilder.defaultCapabilities
-        var seen: Set<String> = []
-        return (kept.filter { !dropped.contains($0) } + added).filter { seen.insert($0).inserted }
+        return (kept.filter { !dropped.contains($0) } + added).withoutRepeats
     }
 }
 

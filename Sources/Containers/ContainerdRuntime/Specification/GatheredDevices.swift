@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 
@@ -27,7 +28,7 @@ struct GatheredDevices: Sendable {
     private mutating func add(_ mapping: DeviceMapping, ruled: Bool) throws(SwarmError) {
         var about = stat()
         guard unsafe stat(mapping.hostPath, &about) == 0 else {
-            throw Self.refusal(mapping.hostPath, SystemText.error(errno))
+            throw Self.refusal(mapping.hostPath, SystemError(errno).description)
         }
         switch about.st_mode & S_IFMT {
         case S_IFCHR, S_IFBLK:

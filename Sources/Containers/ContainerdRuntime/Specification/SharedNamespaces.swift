@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 import SwarmCore
 
@@ -46,7 +47,7 @@ struct SharedNamespaces: Sendable {
                 unsafe mount("/proc/\(pid)/ns/\(type)", place, "", UInt(MS_BIND), nil) == 0
             else {
                 throw SwarmError(
-                    .internal, "cannot join \(what) of container \(partner): \(SystemText.error(errno))")
+                    .internal, "cannot join \(what) of container \(partner): \(SystemError(errno))")
             }
         }
     }
@@ -64,7 +65,7 @@ struct SharedNamespaces: Sendable {
         let size = host.sharedMemoryBytes > 0 ? host.sharedMemoryBytes : HostSettings.sharedMemoryBytesDefault
         let flags = UInt(MS_NOSUID | MS_NODEV | MS_NOEXEC)
         guard unsafe mount("shm", place, "tmpfs", flags, "mode=1777,size=\(size)") == 0 else {
-            throw SwarmError(.internal, "cannot mount \(place): \(SystemText.error(errno))")
+            throw SwarmError(.internal, "cannot mount \(place): \(SystemError(errno))")
         }
     }
 

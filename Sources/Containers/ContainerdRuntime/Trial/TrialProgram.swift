@@ -25,13 +25,13 @@ package enum TrialProgram {
         guard arguments.first == path else { return }
         let server = openServer()
         guard server >= 0, arguments.count > 2, let published = UInt16(arguments[2]) else { _exit(1) }
-        _ = InPlaceFile.writeAll(Array((readyLine + "\n").utf8), to: STDOUT_FILENO)
+        _ = Posix.writeAll(Array((readyLine + "\n").utf8), to: STDOUT_FILENO)
         let address = arguments.dropFirst(3).first.flatMap { IPv4Address($0) }
         Task.detached {
             async let hairpin = failure(calling: address, port: published)
             var calls = (try? await BlockingWork.run { callService(named: arguments[1]) }) ?? TrialCalls()
             calls.fromContainer = await hairpin
-            _ = InPlaceFile.writeAll(((try? ImageService.encode(calls)) ?? []) + [10], to: STDOUT_FILENO)
+            _ = Posix.writeAll(((try? ImageService.encode(calls)) ?? []) + [10], to: STDOUT_FILENO)
         }
         let end = ContinuousClock.now + lifetime
         while .now < end {

@@ -44,9 +44,10 @@ struct LocalVolumes: Sendable {
     func make(_ name: String, _ record: VolumeRecord, _ options: LocalVolumeOptions?) throws(SwarmError) {
         let directory = self.directory + "/" + name
         try Directory.make(directory)
-        try write(record, to: directory + "/volume.json", isPrivate: options != nil)
+        try ContainerRecord.write(record, to: directory + "/volume.json", isPrivate: options != nil)
         if let options {
-            try write(options, to: optionsFile(of: name), isPrivate: true)
+            // Mount options are private, because they may contain a password.
+            try ContainerRecord.write(options, to: optionsFile(of: name), isPrivate: true)
         } else {
             unsafe unlink(optionsFile(of: name))
         }
@@ -76,7 +77,7 @@ struct LocalVolumes: Sendable {
     func addLabels(_ labels: [String: String], to name: String) throws(SwarmError) {
         guard let known = info(name), !isMount(name) else { return }
         let record = VolumeRecord(labels: labels.merging(known.labels) { $1 }, options: known.options)
-        try write(record, to: directory + "/" + name + "/volume.json", isPrivate: false)
+        try ContainerRecord.write(record, to: directory + "/" + name + "/volume.json", isPrivate: false)
     }
 
     func preparation(of name: String) throws(SwarmError) -> VolumePreparation {
@@ -111,17 +112,6 @@ struct LocalVolumes: Sendable {
     }
 
     private func optionsFile(of name: String) -> String { directory + "/" + name + "/opts.json" }
-
-    /// Mount options are private, because they may contain a password.
-    private func write(_ value: some Encodable, to path: String, isPrivate: Bool) throws(SwarmError) {
-        do {
-            let bytes = try JSONEncoder().encode(Versioned(value))
-            if isPrivate { return try ProtectedRecord.write(bytes, to: path) }
-            try bytes.write(to: URL(filePath: path), options: .atomic)
-        } catch {
-            throw SwarmError(.resourceExhausted, "cannot write \(path)", cause: "\(error)")
-        }
-    }
 
     func isMount(_ name: String) -> Bool {
         Self.isValidName(name) && FileManager.default.fileExists(atPath: optionsFile(of: name))

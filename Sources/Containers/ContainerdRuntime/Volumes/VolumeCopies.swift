@@ -1,6 +1,7 @@
 package import Execution
 import FoundationEssentials
 import Glibc
+import HostSystem
 import Ports
 package import SwarmCore
 package import SwarmModel
@@ -270,7 +271,7 @@ package struct VolumeCopies: Sendable {
         try makeDirectory(Self.parent(of: destination))
         guard unsafe Glibc.rename(source, destination) == 0 else {
             throw SwarmError(
-                .resourceExhausted, "cannot rename \(source) to \(destination): \(SystemText.error(errno))")
+                .resourceExhausted, "cannot rename \(source) to \(destination): \(SystemError(errno))")
         }
         try DiskSync.name(of: destination)
         try DiskSync.name(of: source)

@@ -10,7 +10,7 @@ actor BuildahVersion {
     private var accepted: [Int] = []
 
     func check() async throws(SwarmError) {
-        guard let path = Program.find("buildah"), let file = Files.resolved(path).flatMap(Files.status) else {
+        guard let path = Program.find("buildah"), let file = Posix.realPath(path).flatMap(Files.status) else {
             throw SwarmError(
                 .unimplemented,
                 "cannot build: buildah is not installed on this node. Run `apt-get install buildah` there")

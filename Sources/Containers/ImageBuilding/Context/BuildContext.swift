@@ -1,18 +1,19 @@
 import BuildPlanning
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// A build's source files on this node. Nothing outside the folder is read, wherever its links point.
 struct BuildContext: Sendable {
     let root: String
 
-    init(root: String) { self.root = Files.resolved(root) ?? root }
+    init(root: String) { self.root = Posix.realPath(root) ?? root }
 
     var tree: FileTree { FileTree(root: root) }
 
     /// The real path of something in the context, or nil if it is missing.
     func locate(_ name: String) throws(SwarmError) -> String? {
-        guard let path = Files.resolved(root + "/" + name) else { return nil }
+        guard let path = Posix.realPath(root + "/" + name) else { return nil }
         guard path == root || path.utf8.starts(with: (root + "/").utf8) else {
             throw SwarmError(.invalidArgument, "\(name.debugDescription) is outside the build context")
         }

@@ -121,10 +121,9 @@ package struct Rsync: Sendable {
 
     /// An absolute path, which rsync cannot take for an option or a host, with the slash that means its contents.
     static func resolve(_ directory: String) throws(SwarmError) -> String {
-        guard let path = unsafe realpath(directory.isEmpty ? "" : directory + "/", nil) else {
+        guard let path = Posix.realPath(directory.isEmpty ? "" : directory + "/") else {
             throw SwarmError(errno: errno, "cannot open the directory \(directory)")
         }
-        defer { unsafe free(path) }
-        return unsafe String(cString: path) + "/"
+        return path + "/"
     }
 }

@@ -144,9 +144,6 @@ struct UserChainKeeper {
     }
 
     private static func findsLegacyProgram() -> Bool {
-        guard let path = Program.find("iptables"), let target = unsafe realpath(path, nil) else { return false }
-        defer { unsafe free(target) }
-        let name: String = unsafe String(cString: target)
-        return name.hasSuffix("legacy-multi")
+        Program.find("iptables").flatMap(Posix.realPath)?.hasSuffix("legacy-multi") == true
     }
 }

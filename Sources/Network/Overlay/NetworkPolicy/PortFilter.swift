@@ -115,7 +115,7 @@ struct PortFilter: Sendable, Equatable {
         guard shape.isProtected, let ipv6 = shape.ipv6 else { return nil }
         let rules = ports.sorted { $0.key < $1.key }.map { name, port in
             let address = ipv6.address(for: port.address)
-            let target = address.bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+            let target = Hexadecimal.encode(address.bytes)
             return "iifname \"\(name)\" ip6 saddr \(address) @th,64,128 0x\(target) accept"
         }
         return PolicyChain(name: "own_adverts", rules: rules + ["drop"])

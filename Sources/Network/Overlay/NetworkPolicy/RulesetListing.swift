@@ -6,18 +6,9 @@ struct RulesetListing {
     static let transports: [TransportProtocol] = [.tcp, .udp, .sctp]
 
     /// By table and then by head, such as `set open_ports`: the lines of the body.
-    private var tables: [String: [String: [Substring]]] = [:]
+    private let tables: [String: [String: [Substring]]]
 
-    init(_ listing: String) {
-        var (table, head) = ("", "")
-        for line in listing.split(separator: "\n") {
-            switch line.prefix(while: { $0 == "\t" }).count {
-            case 0: table = line.split(whereSeparator: \.isWhitespace).dropFirst().prefix(2).joined(separator: " ")
-            case 1: head = line.split(whereSeparator: \.isWhitespace).prefix(2).joined(separator: " ")
-            default: tables[table, default: [:]][head, default: []].append(line)
-            }
-        }
-    }
+    init(_ listing: String) { tables = KernelBalancers.blocks(of: listing) }
 
     func hasTable(_ name: String) -> Bool { tables[name] != nil }
 

@@ -10,11 +10,11 @@ package enum UserspaceProtocol {
     /// The request may hold a private key, so it must not be logged.
     package static func request(_ change: DeviceChange) -> String {
         var lines = ["set=1"]
-        if let key = change.privateKey { lines.append("private_key=" + hexadecimal(key.bytes)) }
+        if let key = change.privateKey { lines.append("private_key=" + Hexadecimal.encode(key.bytes)) }
         if let port = change.port { lines.append("listen_port=\(port)") }
-        for key in change.removedPeers { lines += ["public_key=" + hexadecimal(key.bytes), "remove=true"] }
+        for key in change.removedPeers { lines += ["public_key=" + Hexadecimal.encode(key.bytes), "remove=true"] }
         for peer in change.peers {
-            lines.append("public_key=" + hexadecimal(peer.publicKey.bytes))
+            lines.append("public_key=" + Hexadecimal.encode(peer.publicKey.bytes))
             if let endpoint = peer.endpoint {
                 lines += [
                     "endpoint=\(endpoint):\(peer.port)", "replace_allowed_ips=true", "allowed_ip=\(peer.address)/32",
@@ -52,10 +52,6 @@ package enum UserspaceProtocol {
             }
         }
         throw SwarmError(.unavailable, "the response of wireguard-go is incomplete")
-    }
-
-    private static func hexadecimal(_ bytes: [UInt8]) -> String {
-        bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
     /// Empty if the text is malformed.

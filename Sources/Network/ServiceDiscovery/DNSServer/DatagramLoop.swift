@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import HostSystem
 import NameService
 import SwarmCore
 import Synchronization
@@ -22,18 +23,9 @@ final class DatagramLoop: @unchecked Sendable {
         self.shared = shared
         epoll = clinux_epoll_create()
         guard epoll >= 0 else { throw SwarmError(.resourceExhausted, "no epoll instance for the name server") }
-        let retained = unsafe Unmanaged.passRetained(self).toOpaque()
-        var thread = pthread_t()
-        let status = unsafe pthread_create(
-            &thread, nil,
-            { raw in
-                guard let raw = unsafe raw else { return nil }
-                // The thread lives as long as the process, and so does the loop.
-                unsafe Unmanaged<DatagramLoop>.fromOpaque(raw).takeRetainedValue().run()
-                return nil
-            }, retained)
-        guard status == 0 else { throw SwarmError(.resourceExhausted, "no thread for the name server") }
-        pthread_detach(thread)
+        // The thread lives as long as the process, and so does the loop.
+        let isStarted = PosixThread.detach { self.run() }
+        guard isStarted else { throw SwarmError(.resourceExhausted, "no thread for the name server") }
     }
 
     func add(_ socket: ResolverSocket) {

@@ -24,8 +24,7 @@ struct NameLookup {
 
         private static func merged(_ entries: [ZoneIndex.Entry]) -> [IPv4Address] {
             guard entries.count > 1 else { return entries.first?.addresses ?? [] }
-            var seen: Set<IPv4Address> = []
-            return entries.flatMap(\.addresses).filter { seen.insert($0).inserted }
+            return entries.flatMap(\.addresses).withoutRepeats
         }
     }
 

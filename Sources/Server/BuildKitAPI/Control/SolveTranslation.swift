@@ -61,8 +61,7 @@ struct SolveTranslation {
         for exporter in solve.exporters.isEmpty ? [first] : solve.exporters where !exporter.type.isEmpty {
             try add(exporter)
         }
-        var seen: Set<String> = []
-        names = names.filter { seen.insert($0).inserted }
+        names = names.withoutRepeats
         query += names.map { ("t", $0) }
         for (name, map) in [("buildargs", arguments), ("labels", labels)] {
             query.append((name, JSONValue.object(map.map { JSONMember($0.key, .string($0.value)) }).compact))

@@ -18,7 +18,7 @@ actor MapCollector {
             round = Task.detached { await self.refresh(store) }
         }
         await round?.value
-        return map.document(for: stacks, in: store).json
+        return map.document(for: stacks, in: store).compact
     }
 
     private func refresh(_ store: ObjectStore) async {

@@ -52,11 +52,11 @@ struct ServiceMap: Sendable {
     }
 
     /// The answer of `GET /swarmd/connections`. It has only edges with a visible service at one end.
-    func document(for stacks: VisibleStacks, in store: ObjectStore) -> JSONObject {
+    func document(for stacks: VisibleStacks, in store: ObjectStore) -> JSONValue {
         func shown(_ end: String) -> String {
             end == Self.outside || stacks.containsService(end, in: store) ? end : Self.other
         }
-        func list(_ all: [Pair: Edge], counts: (Edge, inout JSONObject) -> Void) -> [JSONObject] {
+        func list(_ all: [Pair: Edge], counts: (Edge, inout JSONValue) -> Void) -> [JSONValue] {
             var visible: [Pair: Edge] = [:]
             for (pair, edge) in all {
                 let pair = Pair(from: shown(pair.from), to: shown(pair.to))
@@ -65,7 +65,7 @@ struct ServiceMap: Sendable {
                 }
             }
             return visible.sorted { ($0.key.from, $0.key.to) < ($1.key.from, $1.key.to) }.map { pair, edge in
-                var object = JSONObject()
+                var object: JSONValue = [:]
                 object.add("From", pair.from)
                 object.add("To", pair.to)
                 object.add("Ports", edge.ports.sorted())
@@ -78,7 +78,7 @@ struct ServiceMap: Sendable {
             object.add("Open", edge.open)
             object.add("Recent", edge.recent)
         }
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("Time", time)
         object.add("Edges", connections)
         object.add("Refused", list(refused) { edge, object in object.add("Packets", edge.packets) })

@@ -1,5 +1,7 @@
+import SwarmCore
+
 /// What a task, a service or a node uses. NaN stands for a value that is not known.
-struct Usage: Sendable, JSONWritable {
+struct Usage: Sendable, JSONRepresentable {
     static let unknown = Usage()
     /// The names of the values in answers.
     static let names = ["CPU", "Memory", "Connections", "ConnectionRate"]
@@ -36,9 +38,9 @@ struct Usage: Sendable, JSONWritable {
         }
     }
 
-    var json: String {
-        var object = JSONObject()
+    var json: JSONValue {
+        var object: JSONValue = [:]
         for index in values.indices where !values[index].isNaN { object.add(Self.names[index], Double(values[index])) }
-        return object.json
+        return object
     }
 }

@@ -44,11 +44,11 @@ actor UsageCollector {
         }
     }
 
-    private func answer(_ question: Question, _ make: (UsageLedger) -> JSONObject) async -> String {
+    private func answer(_ question: Question, _ make: (UsageLedger) -> JSONValue) async -> String {
         ticksSinceRequest = 0
         await start()
         if let known = answers[question] { return known }
-        let text = make(ledger).json
+        let text = make(ledger).compact
         if answers.count < Self.maximumAnswers { answers[question] = text }
         return text
     }

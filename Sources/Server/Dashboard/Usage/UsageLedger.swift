@@ -70,8 +70,8 @@ struct UsageLedger: Sendable {
     }
 
     /// The answer of `GET /swarmd/usage`. It has tasks only if there is a scope.
-    func current(for stacks: VisibleStacks, tasksOf scope: UsageScope?, in store: ObjectStore) -> JSONObject {
-        var object = JSONObject()
+    func current(for stacks: VisibleStacks, tasksOf scope: UsageScope?, in store: ObjectStore) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("Time", time)
         object.add("Nodes", nodes)
         object.add("Services", services.filter { stacks.containsService($0.key, in: store) })
@@ -88,7 +88,7 @@ struct UsageLedger: Sendable {
 
     /// The answer of `GET /swarmd/usage/history`.
     func history(for stacks: VisibleStacks, of scope: UsageScope, in store: ObjectStore, at now: Timestamp)
-        -> JSONObject
+        -> JSONValue
     {
         var last = UsageSeries.step(at: now)
         // The sample of a step that has just begun is still on its way.
@@ -102,7 +102,7 @@ struct UsageLedger: Sendable {
                 serviceHistory[id]?.add(to: &sums, from: first)
             }
         }
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("Start", first * UsageSeries.stepSeconds)
         object.add("Step", UsageSeries.stepSeconds)
         for (index, name) in Usage.names.enumerated() { object.add(name, sums.map { Double($0.values[index]) }) }

@@ -49,8 +49,9 @@ struct ClusterDigest: Sendable {
         }
 
         /// Empty if the caller sees none of the changes. An object that leaves its stacks counts as removed.
-        func members(for audience: Audience) -> JSONObject {
-            var (members, removed) = (JSONObject(), JSONObject())
+        func members(for audience: Audience) -> JSONValue {
+            var members: JSONValue = [:]
+            var removed: JSONValue = [:]
             members.add("Cluster", cluster)
             for kind in Kind.allCases {
                 var (changed, gone): ([RawJSON], [ObjectID]) = ([], [])
@@ -64,7 +65,7 @@ struct ClusterDigest: Sendable {
                 members.add(kind.rawValue, unlessEmpty: changed)
                 removed.add(kind.rawValue, unlessEmpty: gone)
             }
-            if !removed.isEmpty { members.add("Removed", removed) }
+            if !removed.members.isEmpty { members.add("Removed", removed) }
             return members
         }
     }
@@ -81,8 +82,8 @@ struct ClusterDigest: Sendable {
     /// By name.
     private var volumes: [String: Entry] = [:]
 
-    func snapshot(for audience: Audience) -> JSONObject {
-        var members = JSONObject()
+    func snapshot(for audience: Audience) -> JSONValue {
+        var members: JSONValue = [:]
         members.add("Cluster", cluster)
         for (kind, entries) in [(Kind.nodes, nodes), (.services, services), (.tasks, tasks), (.volumes, volumes)] {
             members.add(kind.rawValue, entries.values.compactMap { $0.summary(for: audience) })

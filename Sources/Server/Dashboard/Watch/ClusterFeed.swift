@@ -87,9 +87,9 @@ actor ClusterFeed {
         var lines: [Audience: ByteBuffer] = [:]
         for audience in Set(clients.values.map(\.audience)).union(snapshots.keys) {
             let members = changes.members(for: audience)
-            guard !members.isEmpty else { continue }
+            guard members != [:] else { continue }
             snapshots[audience] = nil
-            lines[audience] = ByteBuffer(string: head("change") + "," + members.members + "}\n")
+            lines[audience] = ByteBuffer(bytes: head("change").utf8 + tail(members))
         }
         for index in clients.indices {
             clients.values[index].silence += pause
@@ -110,7 +110,7 @@ actor ClusterFeed {
     }
 
     private func snapshot(for audience: Audience) -> [ByteBuffer] {
-        let body = snapshots[audience] ?? ByteBuffer(string: "," + digest.snapshot(for: audience).members + "}\n")
+        let body = snapshots[audience] ?? ByteBuffer(bytes: tail(digest.snapshot(for: audience)))
         let watched = Set(clients.values.map(\.audience))
         snapshots = snapshots.filter { watched.contains($0.key) }
         snapshots[audience] = body
@@ -119,5 +119,16 @@ actor ClusterFeed {
 
     private func heartbeat() -> ByteBuffer { ByteBuffer(string: head("heartbeat") + "}\n") }
 
-    private func head(_ type: String) -> String { "{\"Type\":\(type.json),\"Time\":\(source.now().json)" }
+    private func head(_ type: String) -> String {
+        String(JSONValue([("Type", type.json), ("Time", source.now().json)]).compact.dropLast())
+    }
+
+    /// Continues a head with these members, and ends the line.
+    private func tail(_ members: JSONValue) -> [UInt8] {
+        var bytes: [UInt8] = []
+        members.write(to: &bytes)
+        bytes[0] = UInt8(ascii: ",")
+        bytes.append(UInt8(ascii: "\n"))
+        return bytes
+    }
 }

@@ -14,15 +14,15 @@ enum Summaries {
     }
 
     static func cluster(_ view: ManagerView) -> RawJSON {
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("ID", view.store.cluster?.id)
         object.add("NodeID", view.nodeID)
         object.add("LeaderID", view.leaderID)
-        return RawJSON(json: object.json)
+        return RawJSON(object)
     }
 
     static func node(_ node: Node) -> RawJSON {
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("ID", node.id)
         object.add("Version", node.version.index)
         object.add("Hostname", node.description.hostname ?? "")
@@ -40,11 +40,11 @@ enum Summaries {
         object.add("Architecture", unlessEmpty: node.description.platform.architecture)
         object.add("Labels", unlessEmpty: node.spec.labels)
         object.add("UpdatedAt", node.updatedAt)
-        return RawJSON(json: object.json)
+        return RawJSON(object)
     }
 
     static func task(_ task: SwarmTask, error: String?, isOutdated: Bool) -> RawJSON {
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("ID", task.id)
         object.add("ServiceID", task.serviceID)
         object.add("NodeID", unlessEmpty: task.nodeID)
@@ -65,13 +65,13 @@ enum Summaries {
         object.add("Role", unlessEmpty: task.role == .undecided ? nil : task.role?.rawValue)
         object.add("NotReady", ifTrue: task.status.isNotReady == true)
         object.add("Quarantined", ifTrue: task.quarantine != nil)
-        return RawJSON(json: object.json)
+        return RawJSON(object)
     }
 
     static func service(
         _ service: Service, _ verdict: ServiceVerdict, in store: ObjectStore, isOutdated: (ObjectID) -> Bool
     ) -> RawJSON {
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("ID", service.id)
         object.add("Version", service.version.index)
         object.add("Name", service.spec.name)
@@ -105,13 +105,13 @@ enum Summaries {
         object.add("Canary", CanaryMeasurement().report(on: service, in: store).map(canary))
         object.add("CreatedAt", service.createdAt)
         object.add("UpdatedAt", service.updatedAt)
-        return RawJSON(json: object.json)
+        return RawJSON(object)
     }
 
     /// It has no error texts: the explanation of a service gives them to those who may see them.
     static func volume(_ health: VolumeHealth, users: [Service], in store: ObjectStore) -> RawJSON {
         let volume: TrackedVolume = health.volume
-        var object = JSONObject()
+        var object: JSONValue = [:]
         object.add("ID", volume.name)
         object.add("Stack", volume.stack)
         object.add("NodeID", volume.node)
@@ -128,11 +128,11 @@ enum Summaries {
         object.add("BackupDue", health.backupDue)
         object.add("VerifiedAt", volume.lastVerification?.time)
         object.add("VerificationFailed", ifTrue: volume.failedVerification != nil)
-        return RawJSON(json: object.json)
+        return RawJSON(object)
     }
 
-    private static func verdict(_ verdict: ServiceVerdict) -> JSONObject {
-        var object = JSONObject()
+    private static func verdict(_ verdict: ServiceVerdict) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("State", verdict.state.rawValue)
         object.add("Reason", verdict.reason?.rawValue)
         object.add("Message", verdict.message)
@@ -140,30 +140,30 @@ enum Summaries {
         return object
     }
 
-    private static func operation(_ operation: VolumeOperation) -> JSONObject {
-        var object = JSONObject()
+    private static func operation(_ operation: VolumeOperation) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("Action", operation.action.rawValue)
         object.add("Phase", operation.phase.rawValue)
         object.add("NodeID", operation.node)
         return object
     }
 
-    private static func backup(_ backup: BackupResult) -> JSONObject {
-        var object = JSONObject()
+    private static func backup(_ backup: BackupResult) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("Time", backup.startedAt)
         object.add("Target", backup.target)
         return object
     }
 
-    private static func failedRun(_ failure: JobFailure) -> JSONObject {
-        var object = JSONObject()
+    private static func failedRun(_ failure: JobFailure) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("Number", failure.run)
         object.add("Missed", ifTrue: failure.isMissed)
         object.add("Reason", failure.reason)
         return object
     }
 
-    private static func ports(of service: Service) -> [JSONObject]? {
+    private static func ports(of service: Service) -> [JSONValue]? {
         guard let ports = service.endpoint.ports ?? service.spec.endpointSpec?.ports else { return nil }
         let items: [PortAddress] = service.spec.options.portAddresses
         let general: [String] = service.spec.options.publishAddress.map { "\($0)" }
@@ -173,8 +173,8 @@ enum Summaries {
         }
     }
 
-    private static func port(_ port: PortConfig, on addresses: [String]) -> JSONObject {
-        var object = JSONObject()
+    private static func port(_ port: PortConfig, on addresses: [String]) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("Protocol", port.effectiveProtocol)
         object.add("TargetPort", Int(port.targetPort ?? 0))
         object.add("PublishedPort", Int(port.publishedPort ?? 0))
@@ -183,8 +183,8 @@ enum Summaries {
         return object
     }
 
-    private static func update(_ status: UpdateStatus) -> JSONObject {
-        var object = JSONObject()
+    private static func update(_ status: UpdateStatus) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("State", status.state)
         object.add("StartedAt", status.startedAt)
         object.add("CompletedAt", status.completedAt)
@@ -193,8 +193,8 @@ enum Summaries {
         return object
     }
 
-    private static func canary(_ report: CanaryReport) -> JSONObject {
-        var object = JSONObject()
+    private static func canary(_ report: CanaryReport) -> JSONValue {
+        var object: JSONValue = [:]
         object.add("State", report.state)
         object.add("Step", report.step)
         object.add("Steps", report.steps)

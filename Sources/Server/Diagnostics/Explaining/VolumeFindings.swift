@@ -1,6 +1,7 @@
 import Orchestration
 import Reports
 import Store
+import SwarmCore
 import SwarmModel
 import SwarmNode
 
@@ -163,11 +164,4 @@ extension ExplainContext {
     }
 
     func choices(for lost: [VolumeText]) -> [String] { first(lost).flatMap(\.choices).withoutRepeats }
-}
-
-extension [String] {
-    var withoutRepeats: [String] {
-        var seen: Set<String> = []
-        return filter { seen.insert($0).inserted }
-    }
 }

@@ -43,13 +43,7 @@ enum Wording {
     }
 
     /// One shell word, so that a remedy can be pasted whatever a name holds.
-    static func quoted(_ word: String) -> String {
-        let isPlain = word.unicodeScalars.allSatisfy { scalar in
-            scalar.isASCII && (scalar.properties.isAlphabetic || "0123456789-_.=:/,@".unicodeScalars.contains(scalar))
-        }
-        guard !isPlain || word.isEmpty else { return word }
-        return "'" + word.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
-    }
+    static func quoted(_ word: String) -> String { word.shellWord }
 
     /// Puts `node2` before `node10`.
     static func precedes(_ left: String, _ right: String) -> Bool { sortKey(left) < sortKey(right) }

@@ -1,3 +1,4 @@
+import SwarmCore
 package import Tracing
 
 /// Identifies a span, as the `traceparent` header of W3C Trace Context does.
@@ -45,8 +46,7 @@ package struct TraceContext: Sendable, Hashable {
     }
 
     private static func hex<Number: FixedWidthInteger>(_ number: Number) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: Number.bitWidth / 4 - digits.count) + digits
+        String(number, radix: 16).leftPadded(Number.bitWidth / 4, with: "0")
     }
 }
 

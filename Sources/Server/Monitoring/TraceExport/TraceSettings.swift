@@ -57,10 +57,10 @@ package struct TraceSettings: Sendable, Equatable {
     /// Parses `KEY=VALUE,KEY=VALUE` with percent-encoded values. Returns nil if any pair is malformed.
     package static func pairs(_ text: String) -> [(key: String, value: String)]? {
         var pairs: [(key: String, value: String)] = []
-        for item in text.split(separator: ",") where !trimmed(item).isEmpty {
-            let parts = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(trimmed)
+        for item in text.split(separator: ",") where !item.trimmed.isEmpty {
+            let parts = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(\.trimmed)
             guard parts.count == 2, !parts[0].isEmpty, let value = parts[1].percentDecoded else { return nil }
-            pairs.append((String(parts[0]), value))
+            pairs.append((parts[0], value))
         }
         return pairs
     }
@@ -86,7 +86,7 @@ package struct TraceSettings: Sendable, Equatable {
     private mutating func readEndpoint(_ variables: Variables) {
         let exporters = (variables.values["OTEL_TRACES_EXPORTER"] ?? "otlp").lowercased().split(separator: ",")
         guard variables.values["OTEL_SDK_DISABLED"]?.lowercased() != "true",
-            exporters.map(Self.trimmed).contains("otlp"), let (name, text) = variables.exporter("ENDPOINT")
+            exporters.map(\.trimmed).contains("otlp"), let (name, text) = variables.exporter("ENDPOINT")
         else { return }
         if let format = variables.exporter("PROTOCOL"), format.text.lowercased() == "grpc" {
             return warnings.append("\(name) is ignored: \(format.name) is grpc, but swarmd sends only http/protobuf")
@@ -112,11 +112,5 @@ package struct TraceSettings: Sendable, Equatable {
     /// The warning leaves out the value, which may be a secret.
     private mutating func ignore(_ name: String, _ expected: String) {
         warnings.append("\(name) is ignored: it must be \(expected)")
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var text = text.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return text
     }
 }

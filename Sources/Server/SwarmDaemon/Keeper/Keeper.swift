@@ -47,7 +47,7 @@ package final class Keeper {
         let path: String = files.initialSocket(of: getpid())
         unsafe unlink(path)
         guard let listener = SharedDescriptor(unsafe clinux_unix_listen(path)) else {
-            throw SwarmError(.unavailable, "cannot listen on \(path): \(SystemText.error(errno))")
+            throw SwarmError(.unavailable, "cannot listen on \(path): \(SystemError(errno))")
         }
         (self.files, self.listener, socketFile) = (files, listener, FileIdentity(path))
         names = try NameServer(host: HostResolverFile())

@@ -2,6 +2,7 @@ import CLinux
 import ContainerdRuntime
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// A blocking connection between the daemon and the keeper. A message is a 32-bit length, followed by JSON.
@@ -59,7 +60,7 @@ struct KeeperConnection: Sendable {
         switch number {
         case EAGAIN: SwarmError(.deadlineExceeded, "no response within \(timeoutSeconds) s")
         case EPIPE, ECONNRESET: SwarmError(.unavailable, "the process has closed its connection")
-        default: SwarmError(.internal, "the connection failed: \(SystemText.error(number))")
+        default: SwarmError(.internal, "the connection failed: \(SystemError(number))")
         }
     }
 }

@@ -40,7 +40,7 @@ struct KeeperProcess: Sendable {
             for message in state.messages { try keeper.connection.send(message) }
             _ = try keeper.request(.sync)
             guard unsafe rename(path, files.socket) == 0 else {
-                throw SwarmError(.unavailable, "cannot create \(files.socket): \(SystemText.error(errno))")
+                throw SwarmError(.unavailable, "cannot create \(files.socket): \(SystemError(errno))")
             }
             try? Data("\(id)\n".utf8).write(to: URL(filePath: files.processID), options: .atomic)
             return keeper

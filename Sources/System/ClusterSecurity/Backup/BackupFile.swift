@@ -74,7 +74,7 @@ package struct BackupFile: Sendable, Equatable {
                     + (hint ?? ""))
         }
         let body = plaintext.dropFirst(Self.manifestLengthBytes)
-        let manifestLength = Int(Self.number(plaintext.prefix(Self.manifestLengthBytes)))
+        let manifestLength = Int(UInt64(bigEndianBytes: plaintext.prefix(Self.manifestLengthBytes)))
         do {
             manifest = try JSONDecoder().decode(BackupManifest.self, from: Data(body.prefix(manifestLength)))
         } catch { throw Self.malformed("its manifest cannot be read") }
@@ -89,7 +89,7 @@ package struct BackupFile: Sendable, Equatable {
         guard file.count >= lengthField.upperBound + SHA256.byteCount else {
             throw refusal("the backup is truncated: it has only \(file.count) bytes. Use another copy")
         }
-        let length = number(file[lengthField])
+        let length = UInt64(bigEndianBytes: file[lengthField])
         guard length == file.count else {
             let kind = length > file.count ? "truncated or damaged" : "damaged"
             throw refusal(
@@ -98,7 +98,7 @@ package struct BackupFile: Sendable, Equatable {
         guard file.suffix(SHA256.byteCount).elementsEqual(checksum(of: file.dropLast(SHA256.byteCount))) else {
             throw refusal("the backup is damaged: its checksum does not match its content. Use another copy")
         }
-        let version = number(file[versionField])
+        let version = UInt64(bigEndianBytes: file[versionField])
         guard version <= formatVersion else {
             throw SwarmError(
                 .failedPrecondition,
@@ -132,9 +132,5 @@ package struct BackupFile: Sendable, Equatable {
         return hasher.finish()
     }
 
-    private static func number(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
-
-    private static func bigEndian(_ value: Int, width: Int) -> [UInt8] {
-        (0..<width).reversed().map { UInt8(truncatingIfNeeded: value >> (8 * $0)) }
-    }
+    private static func bigEndian(_ value: Int, width: Int) -> [UInt8] { value.bigEndianBytes.suffix(width) }
 }

@@ -49,6 +49,28 @@ package struct TreeSize: Sendable, Equatable, Codable {
         return .now < deadline ? size : nil
     }
 
+    /// What the files below a directory hold, links not followed. Others get their turn after each folder.
+    @concurrent package static func fileBytes(under path: String) async -> Int64 {
+        guard !path.isEmpty else { return 0 }
+        var total: Int64 = 0
+        var folders = [path]
+        while let folder = folders.popLast() {
+            for name in SystemFile.names(in: folder) {
+                let child = folder + "/" + name
+                var about = stat()
+                // What goes away meanwhile does not count.
+                guard unsafe lstat(child, &about) == 0 else { continue }
+                switch about.st_mode & S_IFMT {
+                case S_IFDIR: folders.append(child)
+                case S_IFREG: total += min(Int64(about.st_size), .max - total)
+                default: break
+                }
+            }
+            await Task.yield()
+        }
+        return total
+    }
+
     package static func + (left: TreeSize, right: TreeSize) -> TreeSize {
         var sum = TreeSize(bytes: left.bytes + right.bytes, inodes: left.inodes + right.inodes)
         sum.largestFile = max(left.largestFile, right.largestFile)

@@ -8,14 +8,7 @@ package enum SystemFile {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return "" }
         defer { close(descriptor) }
-        var bytes: [UInt8] = []
-        // In a debug build, filling an array takes longer than the reading.
-        let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 1)
-        defer { unsafe buffer.deallocate() }
-        // These files report no size and return a page at a time, so only an empty read marks the end.
-        while case let count = unsafe read(descriptor, buffer.baseAddress, 1 << 16), count > 0 {
-            unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-        }
+        var bytes = Posix.readAll(descriptor) ?? []
         if bytes.last == UInt8(ascii: "\n") { bytes.removeLast() }
         return String(decoding: bytes, as: UTF8.self)
     }

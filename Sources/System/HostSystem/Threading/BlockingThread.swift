@@ -10,18 +10,18 @@ package final class BlockingThread: SerialExecutor, TaskExecutor {
 
     /// - Parameter niceness: from 0 to 19; the more, the more others go first (nice(2), for this thread alone).
     package init(niceness: Int32 = 0) {
-        let body = ThreadBody(inbox: inbox, executor: self, niceness: niceness)
-        let argument = unsafe Unmanaged.passRetained(body).toOpaque()
-        var thread = pthread_t()
-        let status = unsafe pthread_create(
-            &thread, nil,
-            { raw in
-                guard let raw = unsafe raw else { return nil }
-                unsafe Unmanaged<ThreadBody>.fromOpaque(raw).takeRetainedValue().run()
-                return nil
-            }, argument)
-        precondition(status == 0, "pthread_create failed: the machine has no thread left")
-        pthread_detach(thread)
+        // A job keeps its actor alive and the actor its executor, so the executor outlives every job.
+        let isStarted = PosixThread.detach { [inbox, unowned self] in
+            // On Linux of the calling thread, and not of the whole process.
+            if niceness > 0 { _ = nice(niceness) }
+            while let jobs = inbox.take() {
+                for job in jobs {
+                    unsafe job.runSynchronously(
+                        isolatedTo: asUnownedSerialExecutor(), taskExecutor: asUnownedTaskExecutor())
+                }
+            }
+        }
+        precondition(isStarted, "pthread_create failed: the machine has no thread left")
     }
 
     deinit { inbox.close() }
@@ -75,28 +75,6 @@ package final class BlockingThread: SerialExecutor, TaskExecutor {
                     if !wakeUp.wait(upTo: pause) { watcher.withLock { $0.take() }?.continuation.resume() }
                 } else {
                     wakeUp.wait()
-                }
-            }
-        }
-    }
-
-    private final class ThreadBody: Sendable {
-        private let inbox: Inbox
-        // A job keeps its actor alive and the actor its executor, so the executor outlives every job.
-        private unowned let executor: BlockingThread
-        private let niceness: Int32
-
-        init(inbox: Inbox, executor: BlockingThread, niceness: Int32) {
-            (self.inbox, self.executor, self.niceness) = (inbox, executor, niceness)
-        }
-
-        func run() {
-            // On Linux of the calling thread, and not of the whole process.
-            if niceness > 0 { _ = nice(niceness) }
-            while let jobs = inbox.take() {
-                for job in jobs {
-                    unsafe job.runSynchronously(
-                        isolatedTo: executor.asUnownedSerialExecutor(), taskExecutor: executor.asUnownedTaskExecutor())
                 }
             }
         }

@@ -19,6 +19,25 @@ import Testing
         #expect(throws: SwarmError.self) { try JSONValue(parsing: Array(text.utf8)) }
     }
 
+    @Test(arguments: ["[-]", "[0e+]", "[-2.]"])
+    func `a number ends with a digit`(_ text: String) {
+        #expect(throws: SwarmError.self) { try JSONValue(parsing: Array(text.utf8)) }
+    }
+
+    @Test(
+        arguments: [
+            ("nonsense", nil), (#"{"a":"#, nil), (#"{"a":1}"#, nil), (String(repeating: "[", count: 1000), nil),
+            ("{} x", "unexpected content after JSON"),
+            ("[1,]", "invalid JSON: invalid character ']' looking for beginning of value"),
+            ("{ a", "invalid JSON: invalid character 'a' looking for beginning of object key string"),
+            (#"{"a" 1}"#, "invalid JSON: invalid character '1' after object key"),
+            (#"{"a":1 "b"}"#, "invalid JSON: invalid character '\"' after object key:value pair"),
+            ("[[1 2]]", "invalid JSON: invalid character '2' after array element"),
+        ] as [(String, String?)])
+    func `a syntax error has Go's words`(text: String, words: String?) {
+        #expect(JSONValue.syntaxError(in: Array(text.utf8)) == words)
+    }
+
     @Test func `a member keeps its first place`() {
         var object = JSONValue([("b", 1), ("a", [true, "x"]), ("b", 2), ("c", [:])])
         #expect(object.compact == #"{"b":2,"a":[true,"x"],"c":{}}"#)

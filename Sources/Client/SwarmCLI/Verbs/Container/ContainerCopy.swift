@@ -112,7 +112,7 @@ extension ContainerVerbs {
             return
         }
         var source = path
-        if invocation.isOn("follow-link") || path.hasSuffix("/"), let real = CopyPlace.resolved(path) { source = real }
+        if invocation.isOn("follow-link") || path.hasSuffix("/"), let real = Posix.realPath(path) { source = real }
         guard let isSourceFolder = CopyPlace.localFolder(source) else {
             throw CommandFailure("lstat \(CopyPlace.absolute(path)): no such file or directory")
         }
@@ -181,12 +181,6 @@ struct CopyPlace {
         var about = stat()
         guard unsafe lstat(path, &about) == 0 else { return nil }
         return about.st_mode & S_IFMT == S_IFDIR
-    }
-
-    static func resolved(_ path: String) -> String? {
-        guard let found = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(found) }
-        return unsafe String(cString: found)
     }
 
     /// Go's bits of what a file is.

@@ -1,4 +1,3 @@
-import Glibc
 import HostSystem
 import SwarmClient
 import SwarmCore
@@ -47,7 +46,8 @@ struct ContextStatusVerb: Sendable {
                 "WARNING: \(BearerToken.variable) is not used. Name its context: swarmctl --context NAME context status"
             )
         }
-        Self.raiseDescriptorLimit()
+        // A context takes up to six descriptors, and the usual soft limit is 1,024.
+        Posix.raiseDescriptorLimit()
         // A reader that leaves must neither keep ssh running nor turn the exit status into 0.
         console.surviveLostOutput()
         console.write(listing.header)
@@ -105,14 +105,5 @@ struct ContextStatusVerb: Sendable {
             }
         }
         return result ?? .failure(SwarmError(.deadlineExceeded, "no answer within \(GoDuration.format(limit))"))
-    }
-
-    /// A context takes up to six descriptors, and the usual soft limit is 1,024.
-    private static func raiseDescriptorLimit() {
-        let resource: __rlimit_resource_t = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-        var limit: rlimit = rlimit()
-        guard unsafe getrlimit(resource, &limit) == 0 else { return }
-        limit.rlim_cur = limit.rlim_max
-        _ = unsafe setrlimit(resource, &limit)
     }
 }

@@ -68,8 +68,7 @@ package enum ServiceStats {
             if tasks.isEmpty, argument.contains("."), invocation.isOn("no-stream") { throw selection.noTask }
             found += tasks
         }
-        var seen: Set<String> = []
-        return found.filter { seen.insert($0.taskID).inserted }
+        return found.withoutRepeats(by: \.taskID)
     }
 
     /// Leaves out a task whose container was removed in the meantime.

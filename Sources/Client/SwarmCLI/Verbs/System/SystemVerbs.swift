@@ -132,13 +132,7 @@ package enum SystemText {
     }
 
     package static func info(_ info: JSONValue) -> String {
-        func text(_ key: String) -> String {
-            switch info[key] {
-            case .string(let text): text
-            case nil, .null?: ""
-            case let other?: other.compact
-            }
-        }
+        func text(_ key: String) -> String { info[key]?.cellText ?? "" }
         func names(_ value: JSONValue?) -> String {
             (value?.elements ?? []).compactMap(\.text).joined(separator: " ")
         }

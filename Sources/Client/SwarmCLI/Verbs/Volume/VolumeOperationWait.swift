@@ -69,8 +69,7 @@ enum VolumeOperationWait {
                     var operation = all.first(where: { $0.phase == .failed }) ?? all.first(where: \.isActive)
                         ?? all.first
                 else { return }
-                var seen: Set<String> = []
-                operation.interrupted = all.flatMap(\.interrupted).filter { seen.insert($0.name).inserted }
+                operation.interrupted = all.flatMap(\.interrupted).withoutRepeats(by: \.name)
                 if !invocation.isOn("quiet"), operation.phase != .failed {
                     console.write(display.show(all.map { $0.progressLine(showsBytes: console.isTerminal) }))
                     console.flush()

@@ -9,8 +9,7 @@ enum RuleMismatch {
     static func explain(_ rules: [ClaimRule], for identity: JSONValue) -> String {
         let failed: [String] = rules.map { $0.failedClaims(of: identity) }.sorted { $0.count < $1.count }.flatMap(
             \.self)
-        var seen: Set<String> = []
-        let names: [String] = failed.filter { seen.insert($0).inserted }
+        let names: [String] = failed.withoutRepeats
         return names.prefix(reasonsMax).map { reason($0, rules, identity) }.joined(separator: "; ")
     }
 

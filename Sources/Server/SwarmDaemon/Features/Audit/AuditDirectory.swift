@@ -2,6 +2,7 @@ import ClusterSecurity
 import Events
 import FoundationEssentials
 import Glibc
+import HostSystem
 import SwarmCore
 
 /// The audit log's files. Only root can read them.
@@ -40,17 +41,10 @@ struct AuditDirectory: AuditFiles {
         }
         guard file >= 0 else { throw failure(name) }
         defer { close(file) }
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let position = offset + rest.startIndex
-            let count = unsafe rest.withUnsafeBytes { unsafe pwrite(file, $0.baseAddress, $0.count, position) }
-            if count < 0 && errno == EINTR { continue }
-            guard count > 0 else {
-                let error = failure(name)
-                _ = ftruncate(file, offset)
-                throw error
-            }
-            rest = rest.dropFirst(count)
+        guard Posix.writeAll(bytes, to: file, at: offset) else {
+            let error = failure(name)
+            _ = ftruncate(file, offset)
+            throw error
         }
     }
 

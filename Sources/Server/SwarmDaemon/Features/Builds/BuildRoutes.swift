@@ -38,28 +38,26 @@ struct BuildRoutes: Sendable {
             body: .stream { [build] writer in
                 do {
                     let image = try await build.run(job, on: builder, logins: logins, session: session) {
-                        if !isQuiet { try await writer.write(Self.message($0.text)) }
+                        if !isQuiet { try await writer.write(ProgressMessage.output($0.text)) }
                     }
                     try await Self.announce(image, tags: build.tags, query, to: writer)
                 } catch let error as SwarmError {
                     RequestNotes.current?.change { $0.hasFailed = true }
-                    let text = JSONString.quoted(error.description)
-                    try await writer.write("{\"errorDetail\":{\"message\":\(text)},\"error\":\(text)}\r\n")
+                    try await writer.write(ProgressMessage.failure(error.description))
                 }
             })
     }
-
-    private static func message(_ text: String) -> String { "{\"stream\":\(JSONString.quoted(text))}\r\n" }
 
     /// docker-py finds the image by the line `Successfully built`. A quiet client prints all that it gets.
     private static func announce(
         _ image: BuiltImage, tags: [String], _ query: BuildQuery, to writer: BodyWriter
     ) async throws {
-        let kind: String = query.value("version") == "2" ? "\"id\":\"moby.image.id\"," : ""
-        try await writer.write("{\(kind)\"aux\":{\"ID\":\"\(image.id)\",\"Digest\":\"\(image.digest)\"}}\r\n")
+        let aux: JSONValue = ["ID": .string(image.id), "Digest": .string(image.digest)]
+        let isBuildKit = query.value("version") == "2"
+        try await writer.write(ProgressMessage.line(isBuildKit ? ["id": "moby.image.id", "aux": aux] : ["aux": aux]))
         let built = "Successfully built \(image.id.dropFirst("sha256:".count).prefix(12))"
         for line in query.isOn("q") ? [image.id] : [built] + tags.map({ "Successfully tagged \($0)" }) {
-            try await writer.write(message(line + "\n"))
+            try await writer.write(ProgressMessage.output(line + "\n"))
         }
     }
 }

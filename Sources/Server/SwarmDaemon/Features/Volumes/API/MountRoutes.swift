@@ -93,8 +93,7 @@ struct MountRoutes: Sendable {
             services.append(service)
         }
         // Of two specs with one name, the last counts.
-        var named: Set<ObjectID> = []
-        services = services.reversed().filter { named.insert($0.id).inserted }.reversed()
+        services = services.reversed().withoutRepeats(by: \.id).reversed()
         let foreign: Set<ObjectID> = Self.usersOfForeignVolumes(among: services, scope)
         services.removeAll { foreign.contains($0.id) }
         var paths: [String: [String]] = [:]
@@ -112,8 +111,7 @@ struct MountRoutes: Sendable {
         let shorter: [ShorterRetention] = services.flatMap { ShorterRetention.all(of: $0.spec, in: draft.store) }
         warnings += report.mounts.flatMap(\.warnings) + (await preview.lines(for: shorter, api))
         warnings += services.flatMap { FasterSchedule.all(of: $0.spec, in: draft.store) }.map(\.effect)
-        var seen: Set<String> = []
-        report.warnings = warnings.filter { seen.insert($0).inserted }
+        report.warnings = warnings.withoutRepeats
         return report
     }
 

@@ -149,7 +149,7 @@ struct ImageTrial: Sendable {
 
     private static func inspect(_ path: String) -> VerificationContainer.Path? {
         var status = stat()
-        guard unsafe stat(path, &status) == 0, let resolved = ContainerdRuntimeService.realPath(path) else {
+        guard unsafe stat(path, &status) == 0, let resolved = Posix.realPath(path) else {
             return nil
         }
         let kind: mode_t = status.st_mode & S_IFMT
