@@ -180,9 +180,10 @@ let areas: KeyValuePairs<Area, [Module]> = [
     .client: [
         Module("SwarmClient", .adapter, ["APITypes", "HostSystem"], nio + [nioHTTP, nioSSL, httpClient]),
         Module(
-            "SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "Archives"],
+            "SwarmCLI", .adapter, ["SwarmClient", "Compose", "Jobs", "LogDrivers", "Archives", "CSHA256"],
             nio + [nioHTTP, nioSSL]),
         Module("CTemplates", .c),
+        Module("CSHA256", .stateless),
         Module("swarmctl", .executable, ["SwarmCLI", "CTemplates"]),
     ],
 ]
@@ -261,6 +262,7 @@ let systemLibraries: [String: (pkgConfig: String, packages: [String])] = [
 let statelessLibraries: [String: (package: String, name: String)] = [
     "CYAML": ("libyaml-dev", "yaml"),
     "CArchive": ("libarchive-dev", "archive"),
+    "CSHA256": ("libssl-dev", "crypto"),
 ]
 /// Folders of targets that hold no sources.
 let excluded: [String: [String]] = [
