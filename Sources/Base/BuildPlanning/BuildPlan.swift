@@ -153,8 +153,7 @@ package struct BuildPlan: Sendable {
             throw .invalid("write FROM IMAGE or FROM IMAGE AS NAME")
         }
         let name = words.count == 3 ? words[2].lowercased() : "stage-\(stages.count)"
-        guard name.first?.isLetter == true,
-            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) })
+        guard name.first?.isLetter == true, name.isAlphanumeric(or: "-_.")
         else { throw .invalid("the stage name \(name.debugDescription) must be a letter, then letters, digits or -_.") }
         let image = try imageName(words[0], budget)
         let parent = stages.lastIndex { $0.name == image.lowercased() }.map(Source.stage)

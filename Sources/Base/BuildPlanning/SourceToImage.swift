@@ -24,15 +24,12 @@ package struct SourceToImage: Sendable {
             if case (let name, let value?) = line.assignment { variables[name.trimmed] = value.trimmed }
         }
         variables.merge(arguments) { $1 }
-        func isPlain(_ text: String, or others: String) -> Bool {
-            text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || others.contains($0)) }
-        }
-        guard [destination, assembler, user].allSatisfy({ isPlain($0, or: "/_-.:") }) else {
+        guard [destination, assembler, user].allSatisfy({ $0.isAlphanumeric(or: "/_-.:") }) else {
             throw SwarmError(.invalidArgument, "the builder image \(builder) has an invalid user or destination")
         }
         var lines = ["FROM \(builder)"]
         for (name, value) in variables.sorted(by: { $0.key < $1.key }) {
-            guard !name.isEmpty, isPlain(name, or: "_-."), !value.contains(where: \.isNewline) else {
+            guard !name.isEmpty, name.isAlphanumeric(or: "_-."), !value.contains(where: \.isNewline) else {
                 throw SwarmError(
                     .invalidArgument,
                     "invalid variable \(name.debugDescription) for the builder image: use a name of letters, digits "

@@ -2,9 +2,8 @@ extension StringProtocol {
     /// Writes each byte as `%xx`, except ASCII's letters and digits and the ASCII characters of `plain`.
     package func percentEncoded(keeping plain: String, uppercase: Bool = false) -> String {
         utf8.reduce(into: "") { text, byte in
-            let character: Character = Character(Unicode.Scalar(byte))
-            if character.isASCII, character.isLetter || character.isNumber || plain.utf8.contains(byte) {
-                return text.append(character)
+            if byte.isAlphanumeric || byte < 0x80 && plain.utf8.contains(byte) {
+                return text.unicodeScalars.append(Unicode.Scalar(byte))
             }
             text += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: uppercase)
         }

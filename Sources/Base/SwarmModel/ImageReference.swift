@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// A parsed image name in Docker's grammar: `[domain/]path[:tag][@digest]`.
 ///
 /// Source: distribution/reference. `busybox` stands for `docker.io/library/busybox:latest`.
@@ -87,7 +89,7 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
         return isWord(first) && text.utf8.allSatisfy { isWord($0) || $0 == 0x2d || $0 == 0x2e }
     }
 
-    private static func isWord(_ byte: UInt8) -> Bool { NameRule.isAlphanumeric(byte) || byte == 0x5f }
+    private static func isWord(_ byte: UInt8) -> Bool { byte.isAlphanumeric || byte == 0x5f }
 
     private static func isDomain(_ text: String) -> Bool {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
@@ -95,8 +97,8 @@ package struct ImageReference: Sendable, Hashable, CustomStringConvertible {
         if parts.count == 2 && UInt16(parts[1]) == nil { return false }
         return parts[0].split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
             guard let first = label.utf8.first, let last = label.utf8.last else { return false }
-            return NameRule.isAlphanumeric(first) && NameRule.isAlphanumeric(last)
-                && label.utf8.allSatisfy { NameRule.isAlphanumeric($0) || $0 == 0x2d }
+            return first.isAlphanumeric && last.isAlphanumeric
+                && label.utf8.allSatisfy { $0.isAlphanumeric || $0 == 0x2d }
         }
     }
 

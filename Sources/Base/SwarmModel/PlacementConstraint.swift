@@ -66,13 +66,13 @@ package struct PlacementConstraint: Sendable, Hashable {
     private static func isKey(_ text: String) -> Bool {
         guard text.utf8.count >= 2, let first = text.utf8.first else { return false }
         let inner: Set<UInt8> = Set("-_.".utf8)
-        return (first == 0x5f || (NameRule.isAlphanumeric(first) && !(0x30...0x39).contains(first)))
-            && text.utf8.allSatisfy { NameRule.isAlphanumeric($0) || inner.contains($0) }
+        return (first == 0x5f || (first.isAlphanumeric && !(0x30...0x39).contains(first)))
+            && text.utf8.allSatisfy { $0.isAlphanumeric || inner.contains($0) }
     }
 
     private static func isValue(_ text: String) -> Bool {
         let others = Set(#":-_ .*()?+[]\^$|/"#.utf8).union([0x09, 0x0a, 0x0d])
-        return !text.isEmpty && text.utf8.allSatisfy { NameRule.isAlphanumeric($0) || others.contains($0) }
+        return !text.isEmpty && text.utf8.allSatisfy { $0.isAlphanumeric || others.contains($0) }
     }
 }
 

@@ -49,29 +49,9 @@ package enum PlainScalar {
 
     /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`.
     package static func float(_ text: String) -> Double? {
-        let bytes = Array(text.utf8.filter { $0 != UInt8(ascii: "_") })
-        var index = 0
-        func at(_ index: Int) -> UInt8 { index < bytes.count ? bytes[index] : 0 }
-        func digits() -> Int {
-            let start = index
-            while isDigit(at(index)) { index += 1 }
-            return index - start
-        }
-        if at(index) == UInt8(ascii: "-") || at(index) == UInt8(ascii: "+") { index += 1 }
-        let whole = digits()
-        if at(index) == UInt8(ascii: ".") {
-            index += 1
-            let fraction = digits()
-            guard whole + fraction > 0 else { return nil }
-        } else if whole == 0 {
-            return nil
-        }
-        if at(index) == UInt8(ascii: "e") || at(index) == UInt8(ascii: "E") {
-            index += 1
-            if at(index) == UInt8(ascii: "-") || at(index) == UInt8(ascii: "+") { index += 1 }
-            guard digits() > 0 else { return nil }
-        }
-        guard index == bytes.count else { return nil }
+        let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
+        // Swift would also read hexadecimal numbers and words such as `inf`.
+        guard bytes.allSatisfy({ isDigit($0) || "+-.eE".utf8.contains($0) }) else { return nil }
         return Double(String(decoding: bytes, as: UTF8.self)).flatMap { $0.isFinite ? $0 : nil }
     }
 }

@@ -1,4 +1,5 @@
 import Store
+import SwarmCore
 import SwarmModel
 
 /// Keeps the objects of one stack from using or imitating those of another.
@@ -85,7 +86,7 @@ struct IsolationCheck {
     /// Whether others on a shared network could look up this name and mean something else.
     private func mayShadow(_ name: String, _ spec: ServiceSpec) -> Bool {
         let marks = stack != nil && isOwnName(name) ? "-_#." : "-_#"
-        guard name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }) else { return true }
+        guard name.isAlphanumeric(or: marks) else { return true }
         if let other = store.services.named(name), stackName(in: other.spec.labels) != stack { return true }
         return !isOwnName(name) && known.containsOwner(of: name, longerThan: 0)
     }

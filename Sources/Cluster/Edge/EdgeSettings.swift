@@ -69,8 +69,7 @@ package struct EdgeSettings: ResourcePayload, Equatable {
             guard condition else { throw SwarmError(.invalidArgument, "invalid settings of the edge: \(problem)") }
         }
         func isWord(_ text: some StringProtocol, or marks: String) -> Bool {
-            text.count <= 250 && text.first != "."
-                && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+            text.count <= 250 && text.first != "." && text.isAlphanumeric(or: marks)
         }
         try require(
             directory.isEmpty

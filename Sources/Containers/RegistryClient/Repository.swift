@@ -296,17 +296,7 @@ package actor Repository {
 
     /// `application/x-www-form-urlencoded`: everything but unreserved characters escaped (RFC 3986 §2.3).
     static func encode(_ fields: [(String, String)]) -> String {
-        func escape(_ text: String) -> String {
-            var result = ""
-            for byte in text.utf8 {
-                let character = Character(UnicodeScalar(byte))
-                let isPlain = byte < 0x80 && (character.isLetter || character.isNumber || "-._~".contains(character))
-                let digits = String(byte, radix: 16, uppercase: true)
-                result += isPlain ? String(character) : "%" + (digits.count == 1 ? "0" : "") + digits
-            }
-            return result
-        }
-        return fields.map { "\(escape($0.0))=\(escape($0.1))" }.joined(separator: "&")
+        fields.map { "\($0.0.urlEncoded())=\($0.1.urlEncoded())" }.joined(separator: "&")
     }
 
     // MARK: Failures

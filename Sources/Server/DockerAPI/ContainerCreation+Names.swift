@@ -4,14 +4,8 @@ import SwarmCore
 extension ContainerCreation {
     /// `[a-zA-Z0-9][a-zA-Z0-9_.-]+`, with or without a slash in front.
     static func checkName(_ name: String) throws(SwarmError) {
-        func isAlphanumeric(_ byte: UInt8) -> Bool {
-            (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
-        }
-        let bytes = Array((name.hasPrefix("/") ? name.dropFirst() : name[...]).utf8)
-        let isValid =
-            bytes.count >= 2 && isAlphanumeric(bytes[0])
-            && bytes.dropFirst().allSatisfy { isAlphanumeric($0) || [45, 46, 95].contains($0) }
-        guard isValid else {
+        let bare = name.hasPrefix("/") ? name.dropFirst() : name[...]
+        guard bare.count > 1, bare.utf8.first?.isAlphanumeric == true, bare.isAlphanumeric(or: "_.-") else {
             throw SwarmError(
                 .invalidArgument,
                 "Invalid container name (\(name)), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed")

@@ -46,17 +46,7 @@ package struct NodePrincipal: Sendable, Hashable, CustomStringConvertible {
 
     /// Letters, digits, `.`, `_` and `-`: what may stand in a subject and in a DNS name of a certificate.
     static func isName(_ text: String) -> Bool {
-        let bytes = text.utf8
-        return (1...X509Name.attributeCharactersMax).contains(bytes.count)
-            && bytes.allSatisfy {
-                switch $0 {
-                case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                    UInt8(ascii: "-"):
-                    true
-                default: false
-                }
-            }
+        (1...X509Name.attributeCharactersMax).contains(text.utf8.count) && text.isAlphanumeric(or: "._-")
     }
 }
 

@@ -87,10 +87,7 @@ extension Checker {
     }
 
     mutating func options(_ value: Value, allowsNull: Bool, _ path: Path) -> Value? {
-        guard let entries = value.entries else {
-            mustBe([.mapping], value, path)
-            return nil
-        }
+        guard let entries = asMapping(value, path) else { return nil }
         var result: [Value.Entry] = []
         for var entry in entries {
             let place = path.key(entry.key)
@@ -149,10 +146,7 @@ extension Checker {
     }
 
     mutating func expose(_ value: Value, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in distinct(items, path) {
             guard let item = check(item, .anything, path.item(index)) else { continue }
@@ -166,10 +160,7 @@ extension Checker {
     }
 
     mutating func ports(_ value: Value, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in distinct(items, path) {
             let place = path.item(index)
@@ -239,10 +230,7 @@ extension Checker {
     }
 
     mutating func mounts(_ value: Value, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in isDocker ? Array(items.enumerated()) : distinct(items, path) {
             let place = path.item(index)

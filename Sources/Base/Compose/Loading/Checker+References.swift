@@ -9,10 +9,7 @@ extension Checker {
     }
 
     mutating func fileReferences(_ value: Value, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in isDocker ? Array(items.enumerated()) : distinct(items, path) {
             let place = path.item(index)
@@ -83,10 +80,7 @@ extension Checker {
     }
 
     mutating func ulimits(_ value: Value, _ path: Path) -> Value? {
-        guard let entries = value.entries else {
-            mustBe([.mapping], value, path)
-            return nil
-        }
+        guard let entries = asMapping(value, path) else { return nil }
         var result: [Value.Entry] = []
         for var entry in entries {
             let place = path.key(entry.key)
@@ -145,10 +139,7 @@ extension Checker {
     }
 
     mutating func includes(_ value: Value, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in items.enumerated() {
             let place = path.item(index)

@@ -169,10 +169,7 @@ extension Checker {
     // MARK: Collections
 
     mutating func list(_ value: Value, _ inner: Shape, isUnique: Bool, _ path: Path) -> Value? {
-        guard let items = value.list else {
-            mustBe([.list], value, path)
-            return nil
-        }
+        guard let items = asList(value, path) else { return nil }
         var result: [Value] = []
         for (index, item) in isUnique ? distinct(items, path) : Array(items.enumerated()) {
             if item.isNull && !isDocker { continue }
@@ -202,10 +199,7 @@ extension Checker {
     }
 
     mutating func map(_ value: Value, _ inner: Shape, _ rule: KeyRule, _ path: Path) -> Value? {
-        guard let entries = value.entries else {
-            mustBe([.mapping], value, path)
-            return nil
-        }
+        guard let entries = asMapping(value, path) else { return nil }
         var result: [Value.Entry] = []
         for var entry in entries {
             guard rule.allows(entry.key) else {
@@ -231,10 +225,7 @@ extension Checker {
     }
 
     mutating func object(_ value: Value, _ shape: ObjectShape, _ path: Path) -> Value? {
-        guard let entries = value.entries else {
-            mustBe([.mapping], value, path)
-            return nil
-        }
+        guard let entries = asMapping(value, path) else { return nil }
         var result: [Value.Entry] = []
         for var entry in entries {
             guard let row = row(entry, shape, path) else { continue }

@@ -124,6 +124,18 @@ struct Checker {
         findings.error(at: value.position, path: "\(path)", "must be \(article) \(list)\(found)")
     }
 
+    /// The items of a list. Any other value is an error.
+    mutating func asList(_ value: Value, _ path: Path) -> [Value]? {
+        if value.list == nil { mustBe([.list], value, path) }
+        return value.list
+    }
+
+    /// The entries of a mapping. Any other value is an error.
+    mutating func asMapping(_ value: Value, _ path: Path) -> [Value.Entry]? {
+        if value.entries == nil { mustBe([.mapping], value, path) }
+        return value.entries
+    }
+
     mutating func refuse(_ value: Value, _ path: Path, _ message: String) {
         findings.error(at: value.position, path: "\(path)", message)
     }

@@ -1,3 +1,5 @@
+import SwarmCore
+
 /// What a value of a stack file may look like, and by that what it is turned into.
 ///
 /// Checking a value against its shape also brings it to its one canonical form: long form for short form,
@@ -69,12 +71,7 @@ enum KeyRule: Sendable {
     func allows(_ key: String) -> Bool {
         switch self {
         case .any: true
-        case .name:
-            !key.isEmpty
-                && key.utf8.allSatisfy { byte in
-                    (0x30...0x39).contains(byte) || (0x41...0x5a).contains(byte) || (0x61...0x7a).contains(byte)
-                        || "._-".utf8.contains(byte)
-                }
+        case .name: !key.isEmpty && key.isAlphanumeric(or: "._-")
         }
     }
 }

@@ -33,7 +33,7 @@ package struct AlertInput: Sendable, Equatable, Codable {
     /// Entries for a task's spec. A label that a variable cannot hold is only in the JSON.
     package var environment: [String] {
         let variables: [String] = (labels?.members ?? []).compactMap { label in
-            guard label.key.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }),
+            guard label.key.isAlphanumeric(or: "_"),
                 let value = label.value.text, !value.utf8.contains(0),
                 // A leading combining mark would hide the separator from the code that splits entries.
                 ("=" + value).first == "="

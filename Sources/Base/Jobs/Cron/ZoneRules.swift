@@ -25,8 +25,7 @@ package struct ZoneRules: Sendable, Equatable, Codable {
     package static func isValid(name: String) -> Bool {
         let parts = name.split(separator: "/", omittingEmptySubsequences: false)
         return parts.allSatisfy { part in
-            part.first?.isUppercase == true
-                && part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_+-".contains($0)) }
+            part.first?.isUppercase == true && part.isAlphanumeric(or: "_+-")
         }
     }
 

@@ -29,6 +29,6 @@ package struct URLParts: Sendable {
     }
 
     package static func isHostName(_ host: Substring) -> Bool {
-        !host.isEmpty && host.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-._".contains($0)) }
+        !host.isEmpty && host.isAlphanumeric(or: "-._")
     }
 }

@@ -19,9 +19,7 @@ package struct PolicyRemedy: Sendable, Equatable {
     package static func sharing(_ kind: String, _ name: String, with stack: String?) -> PolicyRemedy? {
         let literal: Substring = kind == "host" ? name.trimmingPrefix("*.") : name[...]
         let marks: String = kind == "image" ? "-_./" : "-_."
-        guard (1...255).contains(literal.utf8.count),
-            literal.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) })
-        else { return nil }
+        guard (1...255).contains(literal.utf8.count), literal.isAlphanumeric(or: marks) else { return nil }
         return PolicyRemedy("share", "\(kind):\(name)", stack)
     }
 

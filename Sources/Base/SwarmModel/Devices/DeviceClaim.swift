@@ -46,9 +46,7 @@ package struct DeviceClaim: Sendable, Hashable, Codable, CustomStringConvertible
     }
 
     private static func isWord(_ text: String, punctuation: String = "-_.") -> Bool {
-        func isPlain(_ character: Character) -> Bool { character.isASCII && (character.isLetter || character.isNumber) }
-        return text.first.map(isPlain) == true && text.last.map(isPlain) == true && text.utf8.count <= 253
-            && text.allSatisfy { isPlain($0) || punctuation.contains($0) }
+        text.utf8.count <= 253 && NameRule.isDelimited(text, by: punctuation)
     }
 
     enum CodingKeys: String, CodingKey {

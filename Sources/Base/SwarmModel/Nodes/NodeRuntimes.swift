@@ -45,7 +45,7 @@ package struct NodeRuntimes: Sendable, Equatable {
 
     package static func isValid(name: String) -> Bool {
         (1...64).contains(name.utf8.count) && !name.hasPrefix("-") && !name.hasPrefix(".")
-            && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+            && name.isAlphanumeric(or: "-_.")
     }
 
     /// Docker also knows runc by the name of its shim.

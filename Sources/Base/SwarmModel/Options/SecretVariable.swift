@@ -11,8 +11,7 @@ package struct SecretVariable: Sendable, Equatable, LosslessStringConvertible {
 
     package init?(_ text: String) {
         let parts: [Substring] = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-        guard parts.count == 2, !parts[1].isEmpty, parts[0].first?.isNumber == false,
-            parts[0].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "_.-".contains($0)) })
+        guard parts.count == 2, !parts[1].isEmpty, parts[0].first?.isNumber == false, parts[0].isAlphanumeric(or: "_.-")
         else { return nil }
         (name, file) = (String(parts[0]), String(parts[1]))
     }

@@ -28,14 +28,8 @@ package enum NameRule {
         }
     }
 
-    private static func isDelimited(_ name: String, by inner: String) -> Bool {
-        let inner = Set(inner.utf8)
-        guard let first = name.utf8.first, let last = name.utf8.last, isAlphanumeric(first), isAlphanumeric(last)
-        else { return false }
-        return name.utf8.allSatisfy { isAlphanumeric($0) || inner.contains($0) }
-    }
-
-    static func isAlphanumeric(_ byte: UInt8) -> Bool {
-        (0x30...0x39).contains(byte) || (0x41...0x5a).contains(byte) || (0x61...0x7a).contains(byte)
+    static func isDelimited(_ name: String, by inner: String) -> Bool {
+        name.utf8.first?.isAlphanumeric == true && name.utf8.last?.isAlphanumeric == true
+            && name.isAlphanumeric(or: inner)
     }
 }

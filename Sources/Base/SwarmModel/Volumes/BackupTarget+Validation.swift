@@ -56,8 +56,7 @@ extension BackupTarget {
         }
         if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
         func isName(_ text: Substring, or others: String) -> Bool {
-            !text.isEmpty && text.first != "-"
-                && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || others.contains($0) }
+            !text.isEmpty && text.first != "-" && text.isAlphanumeric(or: others)
         }
         guard let port, port > 0, isName(host, or: ".-_:"), user.map({ isName($0, or: ".-_@") }) ?? true else {
             return nil

@@ -131,9 +131,7 @@ package struct TrackedVolume: ResourcePayload, Equatable {
 
     /// A volume's name is also that of a directory on its node.
     package static func isValidName(_ name: String) -> Bool {
-        func isAlphanumeric(_ letter: Character) -> Bool { letter.isASCII && (letter.isLetter || letter.isNumber) }
-        return name.count <= 255 && name.first.map(isAlphanumeric) == true
-            && name.allSatisfy { isAlphanumeric($0) || "_.-".contains($0) }
+        name.count <= 255 && name.utf8.first?.isAlphanumeric == true && name.isAlphanumeric(or: "_.-")
     }
 
     package static func checkName(_ name: String) throws(SwarmError) {

@@ -51,12 +51,7 @@ package struct DockerContext: Sendable, Equatable {
 
     package static func validate(name: String) throws(SwarmError) {
         guard name != defaultName else { throw SwarmError(.invalidArgument, "\"default\" is a reserved context name") }
-        func isAlphanumeric(_ character: Character) -> Bool {
-            character.isASCII && (character.isLetter || character.isNumber)
-        }
-        guard name.count > 1, name.prefix(1).allSatisfy(isAlphanumeric),
-            name.allSatisfy({ isAlphanumeric($0) || "_.+-".contains($0) })
-        else {
+        guard name.count > 1, name.utf8.first?.isAlphanumeric == true, name.isAlphanumeric(or: "_.+-") else {
             throw SwarmError(
                 .invalidArgument,
                 "context name \"\(name)\" is invalid, names are validated against regexp "

@@ -13,8 +13,7 @@ package struct DebianPackage: Sendable {
     /// `fields` are the package's name, version and architecture, with spaces between them.
     package init(path: String, fields: String) throws(SwarmError) {
         let words: [String] = fields.split(separator: " ").map(String.init)
-        guard words.count == 3, words[0] == "swarmd",
-            words[1].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) || ".+-~:".contains($0) })
+        guard words.count == 3, words[0] == "swarmd", words[1].isAlphanumeric(or: ".+-~:")
         else { throw SwarmError(.invalidArgument, "\(path) is not a package of swarmd. Scripts/package builds one") }
         (self.path, version, architecture) = (path, words[1], words[2])
     }

@@ -105,7 +105,6 @@ package struct SSHDestination: Sendable, Equatable {
     }
 
     private static func isName(_ text: String, punctuation: String) -> Bool {
-        !text.isEmpty && !text.hasPrefix("-")
-            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || punctuation.contains($0) }
+        !text.isEmpty && !text.hasPrefix("-") && text.isAlphanumeric(or: punctuation)
     }
 }

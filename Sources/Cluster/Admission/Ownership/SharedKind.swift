@@ -1,3 +1,4 @@
+import SwarmCore
 import SwarmModel
 
 /// The kinds of names that a policy can grant to a stack, as `KIND:PATTERN`.
@@ -19,8 +20,7 @@ package enum SharedKind: String, Sendable, CaseIterable {
 
     func isValid(pattern: String) -> Bool {
         func isName(_ text: Substring, marks: String) -> Bool {
-            text.utf8.count <= 255
-                && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+            text.utf8.count <= 255 && text.isAlphanumeric(or: marks)
         }
         switch self {
         case .port:

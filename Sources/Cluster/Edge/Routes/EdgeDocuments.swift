@@ -23,7 +23,7 @@ package enum EdgeDocuments {
     ///
     /// It proves nothing to any other account, so a node needs no list of the open orders.
     package static func challengeResponse(to token: String, thumbprint: String) -> String? {
-        let isToken: Bool = token.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == "_") }
+        let isToken: Bool = token.isAlphanumeric(or: "-_")
         return isToken && (22...256).contains(token.count) ? "\(token).\(thumbprint)" : nil
     }
 

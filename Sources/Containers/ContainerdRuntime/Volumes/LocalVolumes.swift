@@ -91,11 +91,7 @@ struct LocalVolumes: Sendable {
 
     /// Docker's rule, which also keeps `.`, `..` and `_data` from being taken for volumes.
     static func isValidName(_ name: String) -> Bool {
-        func isAlphanumeric(_ byte: UInt8) -> Bool {
-            (48...57).contains(byte) || (65...90).contains(byte) || (97...122).contains(byte)
-        }
-        return name.utf8.first.map(isAlphanumeric) == true
-            && name.utf8.allSatisfy { isAlphanumeric($0) || [45, 46, 95].contains($0) }
+        name.utf8.first?.isAlphanumeric == true && name.isAlphanumeric(or: "_.-")
     }
 
     /// Throws Docker's message for an invalid name.

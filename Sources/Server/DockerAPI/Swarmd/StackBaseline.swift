@@ -24,9 +24,7 @@ package struct StackBaseline {
 
     /// The newest revision, labelled with the present state of the stack.
     func revision(marked mark: String) throws -> Config {
-        guard (1...Self.maximumMarkLength).contains(mark.count),
-            mark.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") })
-        else {
+        guard (1...Self.maximumMarkLength).contains(mark.count), mark.isAlphanumeric(or: "-") else {
             throw SwarmError(
                 .invalidArgument, "invalid mark: use 1 to \(Self.maximumMarkLength) letters, digits or hyphens")
         }

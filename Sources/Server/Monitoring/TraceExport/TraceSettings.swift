@@ -67,7 +67,7 @@ package struct TraceSettings: Sendable, Equatable {
 
     /// Returns nil if HTTP does not allow the name or the value.
     package static func header(_ name: String, _ value: String) -> (name: String, value: String)? {
-        let isToken = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "!#$%&'*+-.^_`|~".contains($0)) }
+        let isToken = name.isAlphanumeric(or: "!#$%&'*+-.^_`|~")
         return isToken && value.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f } ? (name.lowercased(), value) : nil
     }
 

@@ -67,8 +67,7 @@ package struct TunnelPlan: Sendable {
         guard let first = text.first, let last = text.last, !marks.contains(first), !marks.contains(last) else {
             return false
         }
-        return text.contains(where: \.isLetter)
-            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+        return text.contains(where: \.isLetter) && text.isAlphanumeric(or: marks)
     }
 
     /// The refusal does not repeat the text, which may be a private key.
