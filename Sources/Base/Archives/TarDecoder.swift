@@ -92,7 +92,7 @@ package struct TarDecoder: Sendable {
         let original = unsafe archive_entry_hardlink(header)
         let type = Int32(unsafe archive_entry_filetype(header))
         guard let kind = unsafe original == nil ? Self.kinds[type] : .hardLink else { return .skipped(name) }
-        let mode = unsafe archive_entry_perm(header)
+        let mode = unsafe Self.mode(of: header)
         var entry = TarEntry(name: name, kind: kind, mode: mode, sizeBytes: kind == .file ? size : 0)
         entry.uid = unsafe archive_entry_uid(header)
         entry.gid = unsafe archive_entry_gid(header)
@@ -100,6 +100,21 @@ package struct TarDecoder: Sendable {
         let target = unsafe original ?? archive_entry_symlink(header)
         entry.target = unsafe target.map { unsafe String(cString: $0) } ?? ""
         return .entry(entry)
+    }
+
+    /// libarchive takes the group's rights from an ACL without its mask, which would open a file that `chmod` closed.
+    private static func mode(of header: OpaquePointer?) -> UInt32 {
+        var mode = unsafe archive_entry_perm(header)
+        var rights: Int32 = 0
+        var tag: Int32 = 0
+        var unused: (type: Int32, id: Int32, name: UnsafePointer<CChar>?) = (0, 0, nil)
+        unsafe archive_entry_acl_reset(header, ARCHIVE_ENTRY_ACL_TYPE_ACCESS)
+        while unsafe archive_entry_acl_next(
+            header, ARCHIVE_ENTRY_ACL_TYPE_ACCESS, &unused.type, &rights, &tag, &unused.id, &unused.name) == ARCHIVE_OK
+        {
+            if tag == ARCHIVE_ENTRY_ACL_MASK { mode &= ~0o070 | UInt32(rights & 7) << 3 }
+        }
+        return mode
     }
 
     /// Holes are refused, because a few bytes of them could fill the disk.

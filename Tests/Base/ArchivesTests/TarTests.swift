@@ -36,6 +36,12 @@ struct TarTests {
         return Array(try Data(contentsOf: folder.appending(path: "out")))
     }
 
+    @Test func `an ACL does not open a file that its mode closes`() throws {
+        let acl = "user::rw-,user:1234:rw-,group::rw-,mask::---,other::---".replacing(",", with: "\n")
+        let script = "touch key; chmod 600 key; tar --format pax --pax-option 'SCHILY.acl.access:=\(acl)' -cf - key"
+        #expect(try entries(shell(script)).map(\.mode) == [0o600])
+    }
+
     /// A header of any type. `sizeField` replaces the digits of its size.
     private func block(type: Unicode.Scalar, size: Int64 = 0, sizeField: [UInt8] = []) throws -> [UInt8] {
         var block = try TarEncoder.header(TarEntry(name: "x", kind: .file, sizeBytes: size))

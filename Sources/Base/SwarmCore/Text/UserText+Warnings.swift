@@ -1,11 +1,7 @@
-import FoundationEssentials
-
 extension UserText {
     /// What an editor has probably added to a secret or a passphrase, which is used byte for byte all the same.
     package static func warning(aboutSecret bytes: [UInt8], dropsLineEnd: Bool = false) -> String? {
-        if (wideMarks.map(\.mark) + [mark]).contains(where: { bytes.starts(with: $0) }),
-            UserText(bytes, name: "").isIntact
-        {
+        if marks.contains(where: { bytes.starts(with: $0) }), UserText(bytes, name: "").isIntact {
             return "begins with a byte order mark, which is part of the value; if an editor added it, save the file "
                 + "as UTF-8 without one"
         }
@@ -19,4 +15,6 @@ extension UserText {
         return "\"'“”„‘’".contains(first) || first.isWhitespace || last.isWhitespace || value.contains("${")
             || value.contains(" #") || value.contains("\t#")
     }
+
+    private static let marks: [[UInt8]] = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]]
 }

@@ -65,7 +65,7 @@ package enum Compression: CaseIterable {
         unsafe archive_read_support_format_raw(input.handle)
         var header: OpaquePointer?
         guard try input.open(), try input.checked(unsafe archive_read_next_header(input.handle, &header)) == ARCHIVE_OK
-        else { throw input.hasEnded ? truncated : fault(nil) }
+        else { throw input.hasEnded ? truncated : fault(code == ARCHIVE_FILTER_ZSTD ? largeWindow : nil) }
         return {
             let (status, bytes, offset) = try input.block()
             guard status >= ARCHIVE_OK else { throw input.hasEnded ? truncated : fault(input.reason) }
@@ -77,6 +77,7 @@ package enum Compression: CaseIterable {
         }
     }
 
+    private static let largeWindow = "or its window is over 128 MiB: compress it without --long"
     static let truncated = SwarmError(.invalidArgument, "the compressed archive ends early: unexpected EOF")
 
     static func fault(_ cause: String?) -> SwarmError {
