@@ -1,5 +1,3 @@
-import FoundationEssentials
-
 /// The text of a file that a person wrote, however their editor or shell saved it.
 ///
 /// It is UTF-8 unless a byte order mark says UTF-16 or UTF-32, and lines end with LF, CRLF or CR. No encoding is
@@ -9,11 +7,7 @@ package struct UserText: Sendable {
     /// What is wrong with a damaged line, and the remedy.
     package static let damage = "this line is not UTF-8 text: save the file as UTF-8"
 
-    /// The marks of UTF-32 come first, because one begins like that of UTF-16.
-    static let wideMarks: [(mark: [UInt8], encoding: String.Encoding)] = [
-        ([0xff, 0xfe, 0, 0], .utf32), ([0, 0, 0xfe, 0xff], .utf32), ([0xff, 0xfe], .utf16), ([0xfe, 0xff], .utf16),
-    ]
-    static let mark: [UInt8] = [0xef, 0xbb, 0xbf]
+    private static let mark: [UInt8] = [0xef, 0xbb, 0xbf]
     private static let replacement: Unicode.Scalar = "\u{fffd}"
 
     /// The file, as errors name it.
@@ -27,12 +21,9 @@ package struct UserText: Sendable {
 
     /// For a parser that knows which parts are values, and passes them to ``check(_:line:)``.
     package init(_ bytes: [UInt8], name: String, keepingLineEnds: Bool = false) {
-        let wide = Self.wideMarks.first { bytes.starts(with: $0.mark) }.flatMap { mark, encoding in
-            // Foundation drops an incomplete unit at the end, so NUL marks that damage.
-            String(bytes: bytes, encoding: encoding).map { $0 + (bytes.count.isMultiple(of: mark.count) ? "" : "\0") }
-        }
-        let valid = wide ?? String(validating: bytes, as: UTF8.self)
-        let decoded = valid ?? String(decoding: bytes, as: UTF8.self)
+        // The mark of UTF-32 begins like that of UTF-16.
+        let wide = Self.marked(bytes, as: UTF32.self) ?? Self.marked(bytes, as: UTF16.self)
+        let (decoded, isValid) = wide ?? Self.decoded(bytes, as: UTF8.self)
         var result: [UInt8] = []
         var rest: ArraySlice<UInt8> = Array(decoded.utf8)[...]
         var hasNUL = false
@@ -51,7 +42,7 @@ package struct UserText: Sendable {
                 result.append(byte)
             }
         }
-        (self.name, text, isIntact) = (name, String(decoding: result, as: UTF8.self), valid != nil && !hasNUL)
+        (self.name, text, isIntact) = (name, String(decoding: result, as: UTF8.self), isValid && !hasNUL)
         lacksMark = wide == nil && bytes.prefix(2).contains(0)
     }
 
@@ -101,5 +92,23 @@ package struct UserText: Sendable {
             isAtWord = character.isWhitespace
             return false
         }
+    }
+
+    /// Returns nil unless the first unit is a byte order mark.
+    private static func marked<Encoding: Unicode.Encoding>(
+        _ bytes: [UInt8], as encoding: Encoding.Type
+    ) -> (text: String, isValid: Bool)? {
+        var units = unsafe bytes.withUnsafeBytes { unsafe Array($0.bindMemory(to: Encoding.CodeUnit.self)) }
+        if units.first?.byteSwapped == 0xfeff { units = units.map(\.byteSwapped) }
+        // NUL marks an incomplete unit at the end as damage.
+        if !bytes.count.isMultiple(of: MemoryLayout<Encoding.CodeUnit>.size) { units.append(0) }
+        return units.first == 0xfeff ? decoded(units, as: encoding) : nil
+    }
+
+    /// Foundation's decoder would refuse a whole file for one bad unit in a comment.
+    private static func decoded<Encoding: Unicode.Encoding>(
+        _ units: [Encoding.CodeUnit], as encoding: Encoding.Type
+    ) -> (text: String, isValid: Bool) {
+        String(validating: units, as: encoding).map { ($0, true) } ?? (String(decoding: units, as: encoding), false)
     }
 }

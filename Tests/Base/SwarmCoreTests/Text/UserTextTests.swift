@@ -31,8 +31,9 @@ import Testing
         }
     }
 
-    @Test func `wide text with an invalid unit is refused`() {
-        #expect(throws: SwarmError.self) { try UserText.decode([0xff, 0xfe, 0x0a, 0, 0, 0xd8], name: "f") }
+    @Test func `a bad unit in a comment of wide text costs no setting`() {
+        let units = [0xfeff] + Array("# ".utf16) + [0xd83d] + Array("\r\nSWARMD_LABEL=a\r\n".utf16)
+        #expect(SettingsFile(units.flatMap(\.bigEndianBytes)).entries.map(\.value) == ["a"])
     }
 
     @Test func `joined and empty files are read`() throws {
@@ -58,7 +59,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "# é\r\nA=é", "\rA=x#é", "\nA=\"x #é\"", "A=1\nB\0=\02\0", "\u{ff}\u{fe}\n\0A",
+        "# é\r\nA=é", "\rA=x#é", "\nA=\"x #é\"", "A=1\nB\0=\02\0", "\u{ff}\u{fe}\n\0A", "\u{ff}\u{fe}\n\0\0Ø",
     ])
     func `other damage is refused with its line`(text: String) {
         for keepsLineEnds in [false, true] {
