@@ -104,7 +104,7 @@ struct SolveTranslation {
             builds[name] = inputs[String(value.trimmingPrefix("input:"))].flatMap(BuildLink.reference) ?? ""
         case ("dockerfilekey", nil): folders.dockerfile = value
         case ("no-cache", nil) where value.isEmpty: query.append(("nocache", "1"))
-        case ("platform", nil) where !value.contains(","): query.append(("platform", value))
+        case ("platform", nil) where !value.contains("," as Character): query.append(("platform", value))
         case ("image-resolve-mode", nil) where ["pull", "local", "default"].contains(value):
             query.append(("pull", value == "pull" ? "1" : "0"))
         case ("add-hosts", nil): query += value.split(separator: ",").map { ("extrahosts", String($0)) }
