@@ -48,8 +48,8 @@ package struct YAMLReader {
                 message: "the file has \(bytes.count) bytes; at most \(YAMLLimits.fileBytesMax) are read")
         }
         let text = UserText(bytes, name: file)
-        func attempt(breaksAtSeparators: Bool) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
-            let source = try YAMLSource(text, breaksAtSeparators: breaksAtSeparators)
+        func attempt(tabs: Bool, separators: Bool) throws(YAMLProblem) -> (document: Value?, reader: YAMLReader) {
+            let source = try YAMLSource(text, dropsTabs: tabs, breaksAtSeparators: separators)
             var reader = YAMLReader(source, allowsRepeatedMerges: allowsRepeatedMerges)
             do throws(YAMLProblem) { return (try reader.document(), reader) } catch {
                 let count = min(reader.valueCount, YAMLLimits.valuesMax)
@@ -57,10 +57,14 @@ package struct YAMLReader {
             }
         }
         let hasSeparators = text.text.unicodeScalars.contains { $0 == "\u{2028}" || $0 == "\u{2029}" }
-        if hasSeparators, let result = try? attempt(breaksAtSeparators: false), result.document?.entries != nil {
-            return result
+        let hasTabs = text.text.utf8.contains(0x09)
+        // Both repairs could change a value, so only a text that fails without them gets them.
+        for tabs in (hasTabs ? [false] : []) + (hasSeparators ? [hasTabs] : []) {
+            if let result = try? attempt(tabs: tabs, separators: false), result.document?.entries != nil {
+                return result
+            }
         }
-        return try attempt(breaksAtSeparators: true)
+        return try attempt(tabs: hasTabs, separators: true)
     }
 
     private mutating func document() throws(YAMLProblem) -> Value? {

@@ -12,26 +12,28 @@ struct YAMLSource {
 
     /// A character's stand-in is this far above it, in a private range, so columns do not change.
     private static let offset: UInt32 = 0x10D000
-    /// The name of an anchor can hold only ASCII.
-    private static let dot = "_DOT7f3a_"
+    /// For libyaml, the name of an anchor holds only letters, digits, `-` and `_`, so these have longer stand-ins.
+    private static let nameMarks = "./:?@%"
+    private static func word(for code: UInt32) -> String.UTF8View { "_7f3a\(code)_".utf8 }
 
     /// YAML 1.1 ends a line at U+2028 and U+2029. In YAML 1.2, they are text.
-    init(_ file: UserText, breaksAtSeparators: Bool) throws(YAMLProblem) {
+    init(_ file: UserText, dropsTabs: Bool, breaksAtSeparators: Bool) throws(YAMLProblem) {
         self.file = file
         var previous: Unicode.Scalar = "\n"
         var lastVisible = previous
         var isInName = false
-        var rest = (file.text.utf8.contains(0x09) ? withoutStrayTabs() : file.text).unicodeScalars[...]
+        var rest = (dropsTabs ? withoutStrayTabs() : file.text).unicodeScalars[...]
         while let scalar = rest.popFirst() {
             switch scalar {
             case "\\" where previous != "\\" && rest.first == "'": replace(scalar)
+            case _
+            where isInName && previous > "*" && Self.isOne(scalar, of: Self.nameMarks) && Self.isNamePart(rest.first):
+                replaced.insert(scalar.value)
+                bytes += Self.word(for: scalar.value)
             case ":", "?":
                 let beginsText = Self.isOne(lastVisible, of: "[{,:") && rest.first ?? " " > " "
-                let endsText = scalar == ":" && Self.isOne(rest.first, of: ",]}?")
+                let endsText = scalar == ":" && previous != "\"" && Self.isOne(rest.first, of: ",]}?")
                 if beginsText || endsText { replace(scalar) } else { bytes.append(UInt8(scalar.value)) }
-            case "." where isInName && previous != "*":
-                replaced.insert(scalar.value)
-                bytes += Self.dot.utf8
             case "\u{2028}", "\u{2029}":
                 guard rest.first != "\n" else { continue }
                 if breaksAtSeparators || rest.isEmpty { bytes.append(0x0a) } else { replace(scalar) }
@@ -43,7 +45,9 @@ struct YAMLSource {
                 throw YAMLProblem(position: place, message: "%TAG directives are not read: remove this line")
             default: if scalar.isASCII { bytes.append(UInt8(scalar.value)) } else { bytes += scalar.utf8 }
             }
-            if scalar == "&" || scalar == "*" { isInName = true } else if scalar <= " " { isInName = false }
+            isInName =
+                scalar == "&" || scalar == "*"
+                ? Self.isOne(previous, of: " \t\n[{,") : isInName && Self.isNamePart(scalar)
             if scalar > " " { lastVisible = scalar }
             previous = previous == "\\" && scalar == "\\" ? " " : scalar
         }
@@ -51,6 +55,10 @@ struct YAMLSource {
 
     private static func isOne(_ scalar: Unicode.Scalar?, of set: String) -> Bool {
         scalar.map(set.unicodeScalars.contains) ?? false
+    }
+
+    private static func isNamePart(_ scalar: Unicode.Scalar?) -> Bool {
+        scalar.map { String($0).isAlphanumeric(or: "-_" + nameMarks) } ?? false
     }
 
     private mutating func standIn(for scalar: Unicode.Scalar) -> Unicode.Scalar {
@@ -67,25 +75,30 @@ struct YAMLSource {
             guard scalar.value > Self.offset, replaced.contains(scalar.value - Self.offset) else { return scalar }
             return Unicode.Scalar(scalar.value - Self.offset).flatMap { hasEscapes && $0 == "\\" ? nil : $0 }
         }
-        let restored = String(String.UnicodeScalarView(scalars))
-        return replaced.contains(0x2e) ? restored.replacing(Self.dot, with: ".") : restored
+        let restored = replaced.reduce(Array(String(String.UnicodeScalarView(scalars)).utf8)) { text, code in
+            text.contains(UInt8(ascii: "_")) && code < 0x80
+                ? text.replacing(Self.word(for: code), with: [UInt8(code)]) : text
+        }
+        return String(decoding: restored, as: UTF8.self)
     }
 
     /// Drops the tabs of empty lines, before comments and after dashes, except where a block of text may hold them.
     private mutating func withoutStrayTabs() -> String {
-        var headerIndent: Int?
-        var isFirstOfLiteral = false
+        var lastIndent = 0
+        var header: (indent: Int, awaitsLiteral: Bool)?
         return file.lines.map { line -> String in
             let indent = String(line.prefix { $0 == " " })
             let rest = line.dropFirst(indent.count)
-            defer { if !rest.isEmpty { isFirstOfLiteral = [" |", " |-", " |+"].contains(where: line.hasSuffix) } }
-            if let headerIndent, indent.count > headerIndent {
-                guard isFirstOfLiteral, rest.first == "\t" else { return String(line) }
+            if let block = header, indent.count > block.indent {
+                if !rest.isEmpty { header?.awaitsLiteral = false }
+                guard block.awaitsLiteral, rest.first == "\t" else { return String(line) }
                 return indent + String(standIn(for: "\t")) + rest.dropFirst()
             }
-            let content = rest.drop { $0 == " " || $0 == "\t" }
-            if content.isEmpty || content.first == "#" { return indent + content }
-            headerIndent = line.contains { $0 == "|" || $0 == ">" } ? indent.count : nil
+            let words = rest.split(whereSeparator: \.isWhitespace).prefix { $0.first != "#" }
+            guard let last = words.last?.first else { return indent + rest.drop { $0 == " " || $0 == "\t" } }
+            // A header on a line of its own belongs to the key above it.
+            header = "|>".contains(last) ? (words.count > 1 ? indent.count : lastIndent, last == "|") : nil
+            lastIndent = indent.count
             let dashes = rest.prefix { rest.first == "-" && " \t-".contains($0) }
             return indent + dashes.map { $0 == "\t" ? " " : $0 } + rest[dashes.endIndex...]
         }.joined(separator: "\n")

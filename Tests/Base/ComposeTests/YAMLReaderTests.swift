@@ -75,6 +75,10 @@ import Testing
         ("a: {b:, c: :1, d:}", #"a: {b: null, c: "\x3a1", d: null}"#), (#"{"a":[1],"b" :2}"#, "{a: [1], b: 2}"),
         (#"a: ["\'", "\\'", '\', b\']"#, #"a: ["'", "\x5c'", "\x5c", "b\x5c'"]"#),
         ("# \u{92}\na: b\u{92}", #"a: "b\x92""#), ("a: \"b \u{2028} c\"", #"a: "b \L c""#),
+        ("a:\n  |\n  b\n  \t# c\n  -\td\n\t\ne: 1", #"{a: "b\n\t# c\n-\td\n", e: 1}"#),
+        ("a: \"b\n  -\tc\"", #"a: "b -\tc""#), ("a: # b -> c\n  d: 1\n  \t\n  e: 2", "a: {d: 1, e: 2}"),
+        ("a: | # b\n  \tc", #"a: "\tc""#), (#"{"a":,"b":}"#, "{a: null, b: null}"),
+        ("a: &b:c/d e\nf: *b:c/d", "{a: e, f: e}"), ("a: R &D.x\u{200c}", #"a: "R \x26D.x\u200c""#),
         ("a: !!binary |\n  Zm9v\n  Yg = =\n", "a: foob"),
     ])
     func `forms that libyaml alone would refuse or misread`(written: String, plain: String) throws {
