@@ -12,7 +12,7 @@ link_for_scenarios() {
     [[ $cached_products/$program -nt $1/$program || $cached_tree/Scripts/test.d/link.sh -nt $1/$program ]] || continue
     mapfile -t libraries < <(grep -F "main=${program}_main" "$cached_tree/.build/debug.yaml" | grep -oP '"\K-[lL][^"]+')
     swiftc -emit-executable -o "$1/$program" "@$cached_products/$program.product/Objects.LinkFileList" \
-      -Xlinker "--defsym=main=${program}_main" -Xlinker --gc-sections -static-stdlib -use-ld=lld -Xclang-linker -no-pie \
+      -Xlinker "--defsym=main=${program}_main" -Xlinker --gc-sections -static-stdlib -Xclang-linker -no-pie \
       "${libraries[@]}" -l{_Foundation{CShims,Collections},swiftSynchronization} || return
   done
 }
