@@ -1,6 +1,5 @@
 import NIOCore
 import NIOPosix
-
 import SwarmCore
 
 /// Where a node may be reached: `10.0.0.1`, `10.0.0.1:2377`, `[fd00::1]:2377`, `fd00::1` or a host's name.
@@ -10,23 +9,13 @@ struct Endpoint: Equatable, CustomStringConvertible {
 
     /// Nil when the text is no address.
     init?(_ text: String, defaultPort: UInt16) {
-        var host = Substring(text)
-        port = defaultPort
-        if text.hasPrefix("[") {
-            guard let end = text.firstIndex(of: "]") else { return nil }
-            host = text[text.index(after: text.startIndex)..<end]
-            let rest = text[text.index(after: end)...]
-            if !rest.isEmpty {
-                guard rest.first == ":", let number = UInt16(rest.dropFirst()) else { return nil }
-                port = number
-            }
-        } else if let colon = text.firstIndex(of: ":"), text.lastIndex(of: ":") == colon {
-            guard let number = UInt16(text[text.index(after: colon)...]) else { return nil }
-            (host, port) = (text[..<colon], number)
-        }
-        guard !host.isEmpty, host.utf8.count <= 255, host.allSatisfy({ $0.isASCII && !$0.isWhitespace })
+        let isBareIPv6 = !text.hasPrefix("[") && text.firstIndex(of: ":") != text.lastIndex(of: ":")
+        guard let (host, digits) = isBareIPv6 ? (text[...], nil) : URLParts.split(text[...]),
+            let port = digits.map({ UInt16($0) }) ?? defaultPort,
+            !host.isEmpty, host.utf8.count <= 255, host.allSatisfy({ $0.isASCII && !$0.isWhitespace })
         else { return nil }
         self.host = String(host)
+        self.port = port
     }
 
     var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }

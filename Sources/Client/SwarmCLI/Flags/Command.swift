@@ -69,41 +69,19 @@ package struct Command: Sendable {
         makeFlags = { [] }
     }
 
-    package func aliased(_ names: String...) -> Command {
-        var command = self
-        command.aliases += names
-        return command
-    }
-    package func hidden() -> Command {
-        var command = self
-        command.isHidden = true
-        return command
-    }
-    package func withoutDaemon() -> Command {
-        var command = self
-        command.usesDaemon = false
-        return command
-    }
-    package func withoutSession() -> Command {
-        var command = self
-        command.usesSession = false
-        return command
-    }
-    package func offering(_ noun: Noun) -> Command {
-        var command = self
-        command.offers = noun
-        return command
-    }
+    package func aliased(_ names: String...) -> Command { with { $0.aliases += names } }
+    package func hidden() -> Command { with { $0.isHidden = true } }
+    package func withoutDaemon() -> Command { with { $0.usesDaemon = false } }
+    package func withoutSession() -> Command { with { $0.usesSession = false } }
+    package func offering(_ noun: Noun) -> Command { with { $0.offers = noun } }
     /// Flags end at the first argument, which begins a command line of its own.
-    package func endingFlagsAtArguments() -> Command {
-        var command = self
-        command.isInterspersed = false
-        return command
-    }
+    package func endingFlagsAtArguments() -> Command { with { $0.isInterspersed = false } }
     /// The same verb in another place, where its other names would mean something else.
-    package func named(_ name: String) -> Command {
+    package func named(_ name: String) -> Command { with { $0.name = name }.with { $0.aliases = [] } }
+
+    private func with(_ change: (inout Command) -> Void) -> Command {
         var command = self
-        (command.name, command.aliases) = (name, [])
+        change(&command)
         return command
     }
 

@@ -48,17 +48,13 @@ package struct SSHDestination: Sendable, Equatable {
             user = name
             address = authority[at...].dropFirst()
         }
-        var portText: Substring
-        if address.hasPrefix("["), let end = address.firstIndex(of: "]") {
-            host = address[..<end].dropFirst().percentDecoded ?? ""
-            portText = address[end...].dropFirst()
-        } else {
-            host = String(address.prefix { $0 != ":" })
-            portText = address.dropFirst(host.count)
-        }
-        guard Self.isName(host, punctuation: "._-:%") else { throw invalid("the host name is not valid") }
-        if let separator = portText.popFirst() {
-            guard separator == ":", let number = UInt16(portText), number > 0 else {
+        guard let (name, digits) = URLParts.split(address),
+            let host = address.hasPrefix("[") ? name.percentDecoded : String(name),
+            Self.isName(host, punctuation: "._-:%")
+        else { throw invalid("the host name is not valid") }
+        self.host = host
+        if let digits {
+            guard let number = UInt16(digits), number > 0 else {
                 throw invalid("the port must be 1 to 65535")
             }
             port = Int(number)
