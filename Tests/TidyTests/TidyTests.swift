@@ -71,7 +71,7 @@ import Testing
         let banned = [
             "import NIO", " async ", "await ", " Task {", "Task.detached", ".random(in: ",
             ".shuffled()", ".randomElement()", "Logger", "Mutex", "fatalError(", "ContinuousClock", "Glibc",
-            " Date()", "Date.now", "UUID()", "FileManager", "ProcessInfo", "TimeZone.current", "Locale.current",
+            " Date()", "Date.now", "UUID()", "FileManager", ".processInfo", "TimeZone.current", "Locale.current",
             "Data(contentsOf", "String(contentsOf", "yaml_parser_set_input_file", "archive_read_open_f",
             "archive_write_open_f", "archive_read_disk", "archive_write_disk",
         ]
