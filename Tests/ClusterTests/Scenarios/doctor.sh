@@ -28,6 +28,9 @@ traces() {
   ls "$CLUSTER_DIR"/n1/data/containerd/*.overlayfs/snapshots
 }
 is_as_before() { diff <(echo "$before") <(traces); }
+# The node adds these rules by itself, once it has read the host's firewall.
+has_untracked_tunnel() { in_node nft list table inet swarmd | finds notrack; }
+eventually 10 "the rules of the tunnel" has_untracked_tunnel
 before=$(traces)
 is_healthy || fail "a healthy node has problems"
 for words in "a trial container starts" "resolves a service's name" "a published port answers"; do
