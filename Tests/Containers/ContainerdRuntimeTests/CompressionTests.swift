@@ -88,6 +88,17 @@ struct CompressionTests {
         #expect(throws: SwarmError.self) { try unpack(damaged, piece: 4096) }
     }
 
+    @Test(arguments: ["bzip2", "xz", "zstd"], [7, 4096])
+    func `a second stream that is cut or damaged is noticed`(program: String, piece: Int) throws {
+        let packed = try output(of: program, text)
+        for length in 1..<20 {
+            let cut = packed + packed.prefix(length)
+            let error = #expect(throws: SwarmError.self) { try unpack(cut, piece: piece) }
+            #expect(error?.message == Compression.truncated.message, "\(length)")
+        }
+        #expect(throws: SwarmError.self) { try unpack(packed + [1] + packed.dropFirst(), piece: piece) }
+    }
+
     @Test(arguments: ["gzip", "bzip2", "xz", "zstd"])
     func `only one compression is taken off`(program: String) async throws {
         let once = try output(of: program, text)

@@ -73,7 +73,10 @@ package enum Compression: CaseIterable {
                 throw SwarmError(
                     .invalidArgument, "the xz archive unpacks to more than \(xzBytesMax >> 20) MiB: use gzip or zstd")
             }
-            return status == ARCHIVE_EOF ? nil : bytes
+            guard status == ARCHIVE_EOF else { return bytes }
+            // libarchive ignores what follows a stream of bzip2, unless that is the whole header of another.
+            guard unsafe archive_filter_bytes(input.handle, -1) < input.receivedBytes else { return nil }
+            throw input.hasEnded ? truncated : fault("other bytes follow its end")
         }
     }
 
