@@ -184,7 +184,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
             nio + [nioHTTP, nioSSL]),
         Module("CTemplates", .c),
         Module("CSHA256", .stateless),
-        Module("swarmctl", .executable, ["SwarmCLI", "CTemplates"]),
+        Module("swarmctl", .executable, ["SwarmCLI", "CTemplates", "CLinux"]),
     ],
 ]
 

@@ -1,3 +1,5 @@
+import CLinux
 import SwarmCLI
 
+clinux_pad_heap()
 await SwarmCommand.main(templateFiles: templateFiles)

@@ -6,4 +6,6 @@
 void clinux_limit_heap(void);
 /// Gives free memory back to the kernel.
 void clinux_trim_heap(void);
+/// Keeps 4 MiB of free memory, so that a copy does not pay for the page faults of each batch of its pieces again.
+void clinux_pad_heap(void);
 #endif
