@@ -242,7 +242,9 @@ let unguarded = SwiftSetting.unsafeFlags(["-enforce-exclusivity=unchecked"], .wh
 let selfContained = SwiftSetting.unsafeFlags(["-static-stdlib"], .when(configuration: .release))
 /// These are the static parts of FoundationEssentials. The rest of Foundation needs ICU, so using it fails to link.
 let selfContainedLink = LinkerSetting.unsafeFlags(
-    ["-static-stdlib", "-l_FoundationCShims", "-l_FoundationCollections", "-lswiftSynchronization"],
+    ["-static-stdlib", "-l_FoundationCShims", "-l_FoundationCollections", "-lswiftSynchronization"]
+        // No library calls the programs' functions, and the table of their names would take 8 MB.
+        + ["-Xlinker", "--no-export-dynamic"],
     .when(configuration: .release))
 let strict: [SwiftSetting] = [.strictMemorySafety(), unguarded]
 /// The long tests simulate hundreds of clusters, so what the simulator runs is optimized in their debug build too.

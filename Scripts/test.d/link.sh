@@ -13,6 +13,6 @@ link_for_scenarios() {
     mapfile -t libraries < <(grep -F "main=${program}_main" "$cached_tree/.build/debug.yaml" | grep -oP '"\K-[lL][^"]+')
     swiftc -emit-executable -o "$1/$program" "@$cached_products/$program.product/Objects.LinkFileList" \
       -Xlinker "--defsym=main=${program}_main" -Xlinker --gc-sections -static-stdlib -Xclang-linker -no-pie \
-      "${libraries[@]}" -l{_Foundation{CShims,Collections},swiftSynchronization} || return
+      -Xlinker --no-export-dynamic "${libraries[@]}" -l{_Foundation{CShims,Collections},swiftSynchronization} || return
   done
 }
