@@ -58,4 +58,10 @@ confirm_pending_change() {
   check_levels "$tree_level"
   eventually 30 "the rule to block its port on node 3, and nothing else" rule_acts
   reports /swarmd/features '.PendingChanges | length == 0' || fail "changes are pending after the confirmation"
+  # The confirmation writes the closed metadata service into these stacks' services, so they get new versions.
+  jq --argjson now "$(api 1 /services)" '
+    reduce ($now[] | select(.Spec.Labels["com.docker.stack.namespace"] | IN("bank", "guard"))) as $service
+      (.; .services[$service.ID] += ($service | {Version, UpdatedAt}))' \
+    "$CLUSTER_DIR/objects.json" >"$CLUSTER_DIR/now.json"
+  mv "$CLUSTER_DIR"/{now,objects}.json
 }
