@@ -11,7 +11,6 @@ package typealias ByteSource = () throws -> [UInt8]?
     package let handle: OpaquePointer = unsafe archive_read_new()
     /// Whether libarchive has asked for more than the source had.
     package private(set) var hasEnded = false
-    package private(set) var receivedBytes: Int64 = 0
     private let source: ByteSource
     /// libarchive reads this array in place until it asks for the next.
     private var piece: [UInt8] = []
@@ -57,7 +56,6 @@ package typealias ByteSource = () throws -> [UInt8]?
         while piece.isEmpty, !hasEnded, failure == nil {
             do { if let more = try source() { piece = more } else { hasEnded = true } } catch { failure = error }
         }
-        receivedBytes += Int64(piece.count)
         unsafe start?.pointee = piece.withUnsafeBytes { $0.baseAddress }
         return failure == nil ? piece.count : -1
     }

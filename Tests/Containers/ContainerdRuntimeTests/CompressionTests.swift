@@ -107,6 +107,13 @@ struct CompressionTests {
         #expect(layer == (program == "gzip" ? text : once))
     }
 
+    @Test(arguments: [7, 4096])
+    func `zeros may follow a stream of bzip2, but nothing after them`(piece: Int) throws {
+        let padded = try output(of: "bzip2", text) + [UInt8](repeating: 0, count: 10_000)
+        #expect(try unpack(padded, piece: piece) == text)
+        #expect(throws: SwarmError.self) { try unpack(padded + [1], piece: piece) }
+    }
+
     @Test func `the output of xz is limited`() throws {
         let member = try output(of: "head -c 1M /dev/zero | xz", [])
         var count = Compression.xzBytesMax >> 20 + 1

@@ -58,7 +58,14 @@ package enum Compression: CaseIterable {
 
     /// For a filter that is not built in, libarchive would run a program.
     private static func filter(_ source: @escaping ByteSource, _ code: Int32, isBuiltIn: Bool) throws -> ByteSource {
-        let input = ArchiveInput(source)
+        var (receivedBytes, paddingStart): (Int64, Int64) = (0, 0)
+        let watched: ByteSource = {
+            guard let piece = try source() else { return nil }
+            if let last = piece.lastIndex(where: { $0 != 0 }) { paddingStart = receivedBytes + Int64(last) + 1 }
+            receivedBytes += Int64(piece.count)
+            return piece
+        }
+        let input = ArchiveInput(watched)
         guard isBuiltIn, unsafe archive_read_append_filter(input.handle, code) == ARCHIVE_OK else {
             throw SwarmError(.unimplemented, "the node's libarchive lacks the archive's compression: use gzip")
         }
@@ -75,7 +82,10 @@ package enum Compression: CaseIterable {
             }
             guard status == ARCHIVE_EOF else { return bytes }
             // libarchive ignores what follows a stream of bzip2, unless that is the whole header of another.
-            guard unsafe archive_filter_bytes(input.handle, -1) < input.receivedBytes else { return nil }
+            // Only zeros may follow, with which bsdtar fills its last block.
+            let end = unsafe archive_filter_bytes(input.handle, -1)
+            while paddingStart <= end, !input.hasEnded, try watched() != nil {}
+            guard end < paddingStart else { return nil }
             throw input.hasEnded ? truncated : fault("other bytes follow its end")
         }
     }
