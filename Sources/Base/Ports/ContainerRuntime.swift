@@ -204,6 +204,8 @@ package struct ContainerFile: Sendable, Equatable {
     package var mode: UInt32
     /// Secrets live on a tmpfs and never reach the disk.
     package var isSecret: Bool
+    /// Whether the data is a tar archive to unpack. See ``SwarmModel/Driver/archive``.
+    package var isArchive: Bool = false
 
     package init(path: String, data: [UInt8], uid: UInt32, gid: UInt32, mode: UInt32, isSecret: Bool) {
         (self.path, self.data, self.uid, self.gid, self.mode, self.isSecret) = (

@@ -105,7 +105,7 @@ extension ContainerdRuntimeService {
             throw SwarmError(
                 .internal, "cannot mount a tmpfs for secrets and configs on \(place): \(SystemError(errno))")
         }
-        for (index, file) in request.files.enumerated() {
+        for (index, file) in request.files.enumerated() where !file.isArchive {
             let path = "\(place)/\(index)"
             do {
                 try Data(file.data).write(to: URL(filePath: path))

@@ -95,8 +95,11 @@ extension ContainerdRuntimeService {
             } catch { throw RequestCheck.startFailure(error.message, underlying: error) }
             try mounts.writeMarkerFiles()
             if request.hasIdentity { try identityDirectory(of: request.id).create(uid: user.uid, gid: user.gid) }
+            let owner = (uid: user.uid, gid: user.gid)
+            let archives = try await TaskArchive.unpack(request, in: secretDirectory(of: request.id), user: owner)
             let resolved = try await taskMounts(
-                planned, claimed: claimed, of: request, imageID: image.id, lower: mounts.lowerDirectories)
+                planned, claimed: claimed, of: request, imageID: image.id,
+                contents: MountContents(lower: mounts.lowerDirectories, archives: archives, user: owner))
             try await seed(subdirectories, in: resolved, lower: mounts.lowerDirectories)
             var specification = try SpecificationBuilder(
                 request: request, image: image.configuration, user: user,
@@ -109,7 +112,8 @@ extension ContainerdRuntimeService {
                 sharedDirectory: sharedNamespaces.directory,
                 limitsSwap: ControlGroupSupport.current.countsSwap, hasAppArmor: AppArmorLoader.isAvailable
             ).build()
-            try await NestedMounts(specification.mounts, resolved.compactMap(\.description)).makeMountPoints()
+            try await NestedMounts(specification.mounts, resolved.compactMap(\.description), archives: archives)
+                .makeMountPoints()
             if request.spec.oomScoreAdj ?? 0 == 0 { specification.process.oomScoreAdj = Int64(initialOOMScore) }
             let secretNames = Set(request.secretVariables.map { $0.prefix { $0 != "=" } })
             specification.process.env.removeAll { secretNames.contains($0.prefix { $0 != "=" }) }

@@ -12,6 +12,15 @@ struct ResolvedMount: Sendable {
     var description: ContainerMount?
 }
 
+/// What a container's mounts get their first content and their owner from.
+struct MountContents: Sendable {
+    /// The image's layers, topmost first.
+    var lower: [String]
+    /// By their path in the container.
+    var archives: [String: TaskArchive]
+    var user: TreeWriter.Owner
+}
+
 /// What a task's `--mount` options, its image's volumes and its secrets become.
 extension ContainerdRuntimeService {
     /// Returns nil unless the mount is a volume without a name.
@@ -24,7 +33,8 @@ extension ContainerdRuntimeService {
     ///
     /// `claimed` has the names of the unnamed volumes that the task's slot has, by path.
     func taskMounts(
-        _ planned: [Mount], claimed: [String: String], of request: ContainerRequest, imageID: String, lower: [String]
+        _ planned: [Mount], claimed: [String: String], of request: ContainerRequest, imageID: String,
+        contents: MountContents
     ) async throws(SwarmError) -> [ResolvedMount] {
         var mounts: [ResolvedMount] = []
         for mount in planned {
@@ -40,14 +50,18 @@ extension ContainerdRuntimeService {
                 let anonymous = Self.anonymousVolumeName(for: mount, of: request.id)
                 let name = claimed[target] ?? anonymous ?? mount.source ?? ""
                 let owner = anonymous == nil ? nil : SlotLabels(request, imageID: imageID, stack: request.stack)
-                mounts.append(try await volumeMount(name, unnamedOf: owner, mount, request, lower: lower))
+                mounts.append(try await volumeMount(name, unnamedOf: owner, mount, request, contents))
             case let type:
                 throw SwarmError(
                     .invalidArgument, "invalid mount config for type \"\(type)\": not supported here")
             }
         }
         if request.hasIdentity { mounts.append(identityDirectory(of: request.id).mount) }
-        for (index, file) in request.files.enumerated() {
+        let mounted = Set(planned.map(\.mountPoint))
+        for (path, archive) in contents.archives.sorted(by: { $0.key < $1.key }) where !mounted.contains(path) {
+            mounts.append(ResolvedMount(specification: archive.mount(at: path)))
+        }
+        for (index, file) in request.files.enumerated() where !file.isArchive {
             let source = secretDirectory(of: request.id) + "/\(index)"
             mounts.append(
                 ResolvedMount(

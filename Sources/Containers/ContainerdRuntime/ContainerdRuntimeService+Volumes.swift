@@ -10,7 +10,8 @@ import SwarmModel
 extension ContainerdRuntimeService {
     /// `owner` is nil for a named volume.
     func volumeMount(
-        _ name: String, unnamedOf owner: SlotLabels?, _ mount: Mount, _ request: ContainerRequest, lower: [String]
+        _ name: String, unnamedOf owner: SlotLabels?, _ mount: Mount, _ request: ContainerRequest,
+        _ contents: MountContents
     ) async throws(SwarmError) -> ResolvedMount {
         let target = mount.mountPoint
         let access = try ReadOnlyMount.options(for: mount)
@@ -44,10 +45,18 @@ extension ContainerdRuntimeService {
         let data = volume.path
         // A subpath cannot exist in a new plain volume before that is seeded.
         let isBare = isNew && volume.options == nil
-        let seed = mount.volumeOptions?.noCopy == true ? nil : try seed(at: target, lower: lower)
+        let project =
+            mount.isProjectVolume
+            ? ProjectVolume(mount: mount, archive: contents.archives[target], user: contents.user) : nil
+        let usesImage = project != nil || mount.volumeOptions?.noCopy != true
+        let seed = usesImage ? try seed(at: target, lower: contents.lower) : nil
         let place = try await prepare(volume) { () throws(SwarmError) -> String in
             try volume.mount()
-            if let seed { try volume.seed(isBare ? data : Self.subpath(mount, of: data), from: seed) }
+            if let seed, let project {
+                try project.prepare(volume, image: seed)
+            } else if let seed {
+                try volume.seed(isBare ? data : Self.subpath(mount, of: data), from: seed)
+            }
             return try Self.subpath(mount, of: data)
         }
         var description = ContainerMount(

@@ -278,9 +278,13 @@ extension EngineRoutes {
             }
             let visible = try await visible(to: request)
             let isVisible = visible.configFilter
-            let configs = visible.store.configs.sorted.filter {
+            var configs = visible.store.configs.sorted.filter {
                 Self.matches($0.id, $0.spec.name, $0.spec.labels, filters) && (asksForAll || !$0.isStackRevision)
                     && isVisible($0)
+            }
+            // A deployment lists all configs several times, and a project's folders have many large versions.
+            for index in configs.indices where configs[index].spec.templating == .archive {
+                configs[index].spec.data = nil
             }
             return try ListedValues.response(configs.map(Self.withLabels).shown(to: request.principal))
         }

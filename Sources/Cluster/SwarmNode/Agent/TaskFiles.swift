@@ -24,6 +24,7 @@ struct TaskFiles {
                 ContainerFile(
                     path: path, data: data, uid: UInt32(file.uid) ?? 0, gid: UInt32(file.gid) ?? 0, mode: file.mode,
                     isSecret: true))
+            files[files.count - 1].isArchive = secret.spec.templating == .archive
         }
         return files
     }
@@ -41,6 +42,7 @@ struct TaskFiles {
                 ContainerFile(
                     path: path, data: data, uid: UInt32(file.uid) ?? 0, gid: UInt32(file.gid) ?? 0, mode: file.mode,
                     isSecret: false))
+            files[files.count - 1].isArchive = config.spec.templating == .archive
         }
         return files
     }
@@ -50,7 +52,7 @@ struct TaskFiles {
         _ data: String?, _ driver: Driver?, _ what: String, _ spec: ContainerSpec, _ template: TaskTemplate
     ) throws(SwarmError) -> [UInt8] {
         let bytes = Base64.decode(lenient: data ?? "") ?? []
-        guard let name = driver?.name, !name.isEmpty else { return bytes }
+        guard let name = driver?.name, !name.isEmpty, driver != .archive else { return bytes }
         guard name == "golang" else {
             throw SwarmError(.invalidArgument, "failed to expand \(what): unrecognized template type: \(name)")
         }

@@ -24,6 +24,8 @@ struct MigrationSchedule: Sendable {
     private static func usesNewestLevel(_ object: StoreObject, _ store: ObjectStore) -> Bool {
         switch object {
         case .service(let service): service.volumeSharing != nil
+        case .config(let config): config.spec.templating == .archive
+        case .secret(let secret): secret.spec.templating == .archive
         case .resource(let resource):
             resource.spec.kind == FolderHomes.kind || (try? resource.spec.payload(as: TrackedVolume.self))?.slot != nil
         default: false

@@ -7,12 +7,14 @@ struct NestedMounts: Sendable {
     private var nested: [(inner: OCISpecification.Mount, outer: ContainerMount)] = []
 
     /// `ordered` is the list for runc, and `described` has the volumes and host folders among them.
-    init(_ ordered: [OCISpecification.Mount], _ described: [ContainerMount]) {
-        let readOnly = Dictionary(
-            described.filter { !$0.isWritable && $0.type != "tmpfs" }.map { ($0.destination, $0) }
-        ) {
-            $1
+    init(_ ordered: [OCISpecification.Mount], _ described: [ContainerMount], archives: [String: TaskArchive] = [:]) {
+        // An unpacked folder is the task's own, so it gets mount points as a volume does.
+        let unpacked = archives.map { target, archive in
+            ContainerMount(
+                type: "volume", name: archive.name, source: archive.path, destination: target, isWritable: false)
         }
+        let readOnly = Dictionary((unpacked + described).map { ($0.destination, $0) }) { $1 }
+            .filter { !$0.value.isWritable && $0.value.type != "tmpfs" }
         guard !readOnly.isEmpty else { return }
         var mounted: Set<String> = []
         for mount in ordered {

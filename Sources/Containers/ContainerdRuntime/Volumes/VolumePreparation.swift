@@ -27,7 +27,7 @@ struct VolumePreparation: Sendable {
 
     func mount() throws(SwarmError) { try options?.mount(on: path) }
 
-    private var identity: String {
+    var identity: String {
         let host = TextFile.read("/proc/sys/kernel/hostname") ?? ""
         return String(ContentWriter.digest(of: Array((host + path).utf8)).suffix(16))
     }
@@ -80,7 +80,7 @@ struct VolumePreparation: Sendable {
     }
 
     /// Opens the target as the container would see it, with deleted files gone and symbolic links resolved.
-    private static func open(_ seed: Seed) throws(FileError) -> OpenDirectory? {
+    static func open(_ seed: Seed) throws(FileError) -> OpenDirectory? {
         guard let top = seed.layers.first else { return nil }
         let root = seed.layers.count == 1 ? try OpenDirectory(path: top) : try openOverlay(seed)
         do throws(FileError) {

@@ -130,7 +130,10 @@ extension FieldTable {
     static let config = FieldTable("Name Labels Data").object("Templating", templating)
     static let secret = config.object("Driver", FieldTable("Name").warning("Options", .isSet, "there is no driver"))
 
+    private static let unknownTemplateDriver = FieldCondition("other than golang and tar") { value, _ in
+        !value.isZero && !["golang", "tar"].contains(value.text ?? "")
+    }
     private static let templating = FieldTable()
-        .warning("Name", .other(than: "golang"), "nodes will reject the tasks that use this; use golang")
+        .warning("Name", unknownTemplateDriver, "nodes will reject the tasks that use this; use golang")
         .warning("Options", .isSet, "templates have no options")
 }

@@ -1,0 +1,25 @@
+// A stack's relative mounts become configs, secrets and volumes. This is how nodes and managers recognize them.
+
+extension StackLabel {
+    /// On a config, secret or volume: the path in the project's folder that it stands for.
+    package static let projectPath: String = "com.swarmd.stack.path"
+    /// On such a config or secret: a stack file mounts it without `:ro`, so a task may expect to write there.
+    package static let askedWritable: String = "com.swarmd.stack.writable"
+}
+
+extension Driver {
+    /// As a template driver, it marks a tar archive with one file or folder at its top, which a node unpacks.
+    ///
+    /// A task gets that file or folder read-only. If it has a mount at the same path, the archive fills that volume.
+    package static let archive: Driver = Driver(name: "tar")
+}
+
+extension Mount {
+    /// Whether it mounts a volume that stands for a path in a project's folder.
+    package var isProjectVolume: Bool { volumeOptions?.labels?[StackLabel.projectPath] != nil }
+}
+
+/// Tells the files that only keep a folder in git from a folder's content.
+package enum FolderPlaceholder {
+    package static let names: Set<String> = [".gitkeep", ".keep", ".gitignore", ".empty", ".placeholder", ".DS_Store"]
+}
