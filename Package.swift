@@ -85,7 +85,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("YAML", .pure, ["SwarmCore", "CYAML"]),
         Module("Archives", .pure, ["SwarmCore", "CArchive"]),
         Module("BuildPlanning", .pure, ["SwarmModel"]),
-        Module("Compose", .pure, ["BuildPlanning", "YAML", "APITypes"]),
+        Module("Compose", .pure, ["BuildPlanning", "YAML", "APITypes", "Archives"]),
         Module("LogDrivers", .pure, ["Ports", "GoTemplate"]),
         Module("CYAML", .stateless),
         Module("CArchive", .stateless),

@@ -24,6 +24,10 @@ package struct Project: Sendable {
     var variableFiles: Set<String> = []
     /// By the services' keys.
     var labelledOptions: [String: ServiceOptions] = [:]
+    /// Where relative paths start.
+    var directory: String = "/"
+    /// The path of the first stack file. It is nil for the standard input.
+    var mainFile: String?
 
     /// What the specification calls the stack's name among a file's variables.
     package static let nameVariable = "COMPOSE_PROJECT_NAME"

@@ -18,7 +18,7 @@ import Testing
         ("    env_file: stack.env", "file stack.env"), ("    env_file: /etc/hostname", "file /etc/hostname"),
         ("    label_file: ~/labels", "file ~/labels"), ("    extends: {file: ../a.yml, service: a}", "file /a.yml"),
         ("include: [other.yml]", "file other.yml"), ("secrets: {key: {file: ./key}}", "file key"),
-        ("configs: {key: {file: conf/key}}", "file conf/key"), ("    volumes: [./data:/data]", "folder"),
+        ("configs: {key: {file: conf/key}}", "file conf/key"),
         ("    volumes: [~/data:/data]", "folder"),
     ])
     func `a key that needs a local file says so at its line`(line: String, need: String) throws {

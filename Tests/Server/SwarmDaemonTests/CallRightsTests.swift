@@ -47,6 +47,7 @@ struct CallRightsTests {
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",
         "volumes.report", "edge.table", "nodes.edge.problems", "nodes.disk-usage", "task.logs.search",
         "nodes.logs.list", "nodes.volumes.compare", "nodes.expiries", "nodes.cleanup", "nodes.volumes.mounts",
+        "nodes.volumes.paths",
     ]
 
     /// Nil if the call reaches its handler, or the decoding of its request.

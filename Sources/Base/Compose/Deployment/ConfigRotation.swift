@@ -15,6 +15,9 @@ package struct ConfigRotation: Sendable {
         guard config.spec.labels?[StackLabel.revision] == nil else {
             throw SwarmError(.invalidArgument, "config \(name) is a stack's revision: deploy the stack to change it")
         }
+        if config.spec.templating == .archive {
+            throw SwarmError(.invalidArgument, "config \(name) holds a project's folder: deploy the stack to change it")
+        }
         func users(of id: ObjectID) -> [Service] {
             state.services.filter { service in
                 !service.spec.isOneOff

@@ -274,22 +274,30 @@ extension Checker {
         return Value(.map(entries), at: item.position)
     }
 
-    /// Makes a bind mount's source absolute.
+    /// Makes a bind mount's source absolute. A relative one keeps its spelling, by which it follows the stack.
     private mutating func resolvingSource(of mount: Value, _ path: Path) -> Value {
-        guard mount["type"]?.string == "bind" else { return mount }
+        let isBind: Bool = mount["type"]?.string == "bind"
+        if let value = mount[OptionExtension.key]?["as"], interpolates {
+            let place: Path = path.key(OptionExtension.key).key("as")
+            if choice(value, MountChoice.words, place) != nil, !isBind {
+                refuse(value, place, "only a mount of type bind has this choice: remove it")
+            }
+        }
+        guard isBind else { return mount }
         guard let source = mount["source"], let text = source.string, !text.isEmpty else {
             refuse(mount, path, "invalid mount config for type \"bind\": field Source must not be empty")
             return mount
         }
         var mount = mount
         if !MountNotation.isAbsoluteOnWindows(text) {
-            if isUploaded, !text.hasPrefix("/") {
+            if isUploaded, text.hasPrefix("~") {
                 refuse(
                     source, path,
-                    "\(text) needs a local folder, which an uploaded stack lacks: use a volume, a config, or an "
-                        + "absolute path on the nodes")
+                    "\(text) needs a local folder, which an uploaded stack lacks: upload it under a relative path, or "
+                        + "write its absolute path on the nodes")
             }
             mount["source"] = make(FilePath.resolve(text, from: directory, home: home), source)
+            if !text.hasPrefix("/"), !text.hasPrefix("~") { mount["source"]?.spelling = text }
         }
         return mount
     }

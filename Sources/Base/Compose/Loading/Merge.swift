@@ -235,7 +235,12 @@ extension Shape {
 }
 
 extension Value {
-    var withoutDirective: Value { Value(content, at: position) }
+    /// A path that was made absolute keeps its spelling.
+    var withoutDirective: Value {
+        var value = Value(content, at: position)
+        if string != nil { value.spelling = spelling }
+        return value
+    }
 
     /// Without what `!reset` takes away, and without directives, when there is no earlier file to apply them to.
     var withoutDirectives: Value {

@@ -37,6 +37,8 @@ package enum StackLimits {
     package static let listedMax = 12
     /// Of ports that one service may publish: what is loaded, printed and planned within a second.
     package static let portsMax = 16_384
+    /// Of the entries of one mounted folder that are looked at. An archive holds far fewer.
+    package static let projectFilesMax: Int = 10_000
     /// Of one config's data, in bytes, as the engine has it.
     package static let configBytesMax = (1000 << 10) - 1
     /// Of one secret's data, in bytes, as the engine has it.

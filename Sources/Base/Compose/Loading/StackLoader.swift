@@ -105,7 +105,8 @@ package struct StackLoader {
             buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables,
             usedVariables: loader.usedVariables, pathsRead: loader.pathsRead,
             variableFiles: Set(loader.variableFileBytes.keys).union(envFiles),
-            labelledOptions: Project.labelledOptions(in: written))
+            labelledOptions: Project.labelledOptions(in: written), directory: directory,
+            mainFile: first == "-" ? nil : FilePath.join(absolute: working, first))
     }
 
     private var notices: [String] {

@@ -8,8 +8,18 @@ package struct UploadedFiles: StackFiles, Sendable {
 
     /// By relative path.
     package let files: [String: [UInt8]]
+    /// The names in each folder, by its relative path.
+    private var folders: [String: Set<String>] = [:]
 
-    package init(_ files: [String: [UInt8]]) { self.files = files }
+    package init(_ files: [String: [UInt8]]) {
+        self.files = files
+        for file in files.keys {
+            var parts: [Substring] = file.split(separator: "/")
+            while let name = parts.popLast() {
+                guard folders[parts.joined(separator: "/"), default: []].insert(String(name)).inserted else { break }
+            }
+        }
+    }
 
     package static func options(stack: String?, variables: [String: String]) -> StackOptions {
         var options = StackOptions(workingDirectory: directory, home: home, environment: variables)
@@ -46,7 +56,9 @@ package struct UploadedFiles: StackFiles, Sendable {
     package func secretFiles(of project: Project) -> [String] {
         let named: [String] = (project.document["secrets"]?.entries ?? []).compactMap { $0.value["file"]?.string }
         let secrets: Set<String> = Set(named.map(Self.name))
-        return files.keys.filter { secrets.contains($0) || Self.holdsVariables($0) }.sorted()
+        return files.filter { name, bytes in
+            secrets.contains(name) || Checkout.isPrivate(name: FilePath.lastName(of: name), content: bytes)
+        }.keys.sorted()
     }
 
     static func holdsVariables(_ name: String) -> Bool { name.hasSuffix(".env") || ("/" + name).contains("/.env.") }
@@ -57,4 +69,23 @@ package struct UploadedFiles: StackFiles, Sendable {
             "needs the local \(kind) \(name(of: path)), and nothing is read from the manager's disk: upload it "
                 + "with the stack file under a relative path, or deploy with swarmctl")
     }
+}
+
+extension UploadedFiles: ProjectFolder {
+    package var isUpload: Bool { true }
+
+    /// A browser sends no modes, so scripts and programs are recognized by their first bytes.
+    package static func mode(of content: [UInt8]) -> UInt32 {
+        content.starts(with: "#!".utf8) || content.starts(with: "\u{7f}ELF".utf8) ? 0o755 : 0o644
+    }
+
+    package func entry(at path: String) -> FolderEntry? {
+        let name: String = Self.name(of: path)
+        guard let bytes = files[name] else { return folders[name].map { _ in FolderEntry(.folder, mode: 0o755) } }
+        return FolderEntry(.file, mode: Self.mode(of: bytes), sizeBytes: Int64(bytes.count))
+    }
+
+    package func names(in folder: String) -> [String] { Array(folders[Self.name(of: folder)] ?? []) }
+
+    package func gitListing(of paths: [String], in directory: String) -> GitListing? { nil }
 }

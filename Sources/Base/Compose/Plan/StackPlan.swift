@@ -163,7 +163,7 @@ extension StackPlan {
     }
 
     /// The data of secrets and configs is replaced, labels are updated.
-    private mutating func compare<Spec: Encodable>(
+    private mutating func compare<Spec: Encodable & Equatable>(
         _ kind: Kind, _ wanted: [Spec], _ existing: [Spec], name: (Spec) -> String,
         labels: (Spec) -> [String: String]?
     ) {
@@ -171,6 +171,7 @@ extension StackPlan {
         let versions = Dictionary(grouping: existing) { StackVersions.base(name($0), labels($0)) }
         for spec in wanted {
             if let old = known[name(spec)] {
+                guard old != spec else { continue }
                 let fields = Self.fields(kind, from: old, to: spec)
                 guard !fields.isEmpty else { continue }
                 let isUpdate = fields.allSatisfy { $0.path.hasPrefix("Labels") }

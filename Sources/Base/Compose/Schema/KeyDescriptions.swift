@@ -130,7 +130,8 @@ enum KeyDescriptions {
           name: A name for the port
         volumes
           type: A volume, a directory of the node (bind), or memory (tmpfs)
-          source: The volume's name, or the path on the node
+          source: The volume's name, a path on the node, or a relative path in the project
+          x-swarmd: What a path of the project becomes
           target: The path in the container
           read_only: Mount it read-only
           bind: Options for the type bind
@@ -259,6 +260,7 @@ enum KeyDescriptions {
           driver: The driver that provides the content
           driver_opts: Options of the driver
         x-swarmd
+          as: Send the path as read-only files, make it a volume, or bind it on the nodes
           mesh: Run a proxy beside each task, for mutual TLS, rules and routes between services
         mesh
           port: The application's HTTP port. Without it, the service only calls others

@@ -42,9 +42,12 @@ package enum StackSchema {
         return node
     }
 
-    /// Keys that the loader passes on unchecked, to `OptionExtension` and `StackBuild`.
+    /// Keys that the loader passes on unchecked, to `OptionExtension`, `ProjectSource` and `StackBuild`.
     private static let addedRows: [String: [Row]] = [
         "service": [.newer(OptionExtension.key, .anything)],
+        "volumes": [
+            .newer(OptionExtension.key, .object(ObjectShape([.newer("as", .choice(MountChoice.words))])))
+        ],
         "build": [
             .newer("dockerfile_inline", .string), .newer("no_cache", .boolean), .newer("pull", .boolean),
             .newer("secrets", .fileReferences), .newer("x-swarmd-builder", .string),

@@ -29,6 +29,17 @@ enum FilePath {
         return slash == path.startIndex ? "/" : clean(String(path[..<slash]))
     }
 
+    static func lastName(of path: String) -> String {
+        path.utf8.lastIndex(of: UInt8(ascii: "/")).map { String(Substring(path.utf8[$0...].dropFirst())) } ?? path
+    }
+
+    /// The way from a directory to a path, which are both absolute and clean.
+    static func relative(_ path: String, from directory: String) -> String {
+        let (own, base) = (path.split(separator: "/"), directory.split(separator: "/"))
+        let shared: Int = zip(own, base).prefix { $0 == $1 }.count
+        return clean((base[shared...].map { _ in ".." } + own[shared...]).joined(separator: "/"))
+    }
+
     /// `~` becomes the home directory, a relative path is taken from a directory, an absolute one stays as it is.
     static func resolve(_ path: String, from directory: String, home: String) -> String {
         if path == "~" { return home }

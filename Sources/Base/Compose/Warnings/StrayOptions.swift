@@ -42,6 +42,12 @@ struct StrayOptions {
         let inService: [String]? = Self.keysInService(path)
         // `OptionExtension` reads the one and refuses the other.
         if entry.key == OptionExtension.key, inService == [] || inService == ["deploy"] { return }
+        // A mount's choice is checked with the mount.
+        if entry.key == OptionExtension.key, inService?.first == "volumes", inService?.count == 2,
+            entry.value.entries?.map(\.key) == ["as"]
+        {
+            return
+        }
         let key: String? = Self.leaves(of: entry.value, named: entry.key).lazy
             .compactMap { OptionSpelling.key(meantBy: $0.name) }.first
         guard key != nil || entry.key.lowercased() == OptionExtension.key else { return }

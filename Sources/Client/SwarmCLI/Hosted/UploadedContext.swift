@@ -26,7 +26,6 @@ struct UploadedContext {
         }
     }
 
-    /// A browser sends no modes, so scripts and programs are recognized by their first bytes.
     func archive(without omitted: Set<String> = []) throws -> [UInt8] {
         var (bytes, folders): ([UInt8], Set<String>) = ([], [])
         for (name, content) in files.sorted(by: { $0.key < $1.key })
@@ -39,8 +38,7 @@ struct UploadedContext {
             for slash in name.indices where name[slash] == "/" && folders.insert(String(name[..<slash])).inserted {
                 bytes += try TarEncoder.header(TarEntry(name: String(name[..<slash]), kind: .folder, mode: 0o755))
             }
-            let isProgram: Bool = content.starts(with: "#!".utf8) || content.starts(with: "\u{7f}ELF".utf8)
-            bytes += try TarEncoder.file(name, mode: isProgram ? 0o755 : 0o644, content: content)
+            bytes += try TarEncoder.file(name, mode: UploadedFiles.mode(of: content), content: content)
         }
         return bytes + TarEncoder.end
     }

@@ -18,6 +18,8 @@ struct StackIntent {
     var source: SecretSpec?
     /// Nil if there is nothing to change.
     var rehearsal: Rehearsal?
+    /// What the relative mounts become.
+    var projectMounts: [MountPlacement.Choice] = []
 
     static let flags: [Flag] = [
         Flag(
@@ -42,7 +44,10 @@ struct StackIntent {
         let (project, stack): (Project, String) = (source.project, source.name)
         var specs: StackSpecs = source.specs
         try await StackBuilds.run(source.builds, for: &specs, invocation)
-        let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
+        var snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
+        let choices = try await StackProjectFiles.follow(source, &specs, &snapshot.state, invocation)
+        let showsAll: Bool = invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
+        for choice in choices where choice.isNew || showsAll { invocation.console.complain(choice.line.printable) }
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)
@@ -52,6 +57,7 @@ struct StackIntent {
         var intent = try make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
+        intent.projectMounts = choices
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try StackPreflight.requireSurvival(of: source.restricted, in: intent.rehearsal, invocation)
@@ -106,6 +112,7 @@ struct StackIntent {
     func json(with report: MountReport, _ invocation: Invocation) throws -> JSONValue {
         var json = try JSONValue(encoding: PlanValues.shown(plan, invocation))
         if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
+        if !projectMounts.isEmpty { json["ProjectMounts"] = try JSONValue(encoding: projectMounts) }
         if let played = rehearsal?.report { json["Rehearsal"] = try JSONValue(encoding: played) }
         return json
     }

@@ -55,6 +55,8 @@ enum StackSource {
         let builds: [StackBuild]
         /// The deployed services that a key begins to restrict, although the file may be unchanged.
         var restricted: [String] = []
+        /// Nil for Docker Engine.
+        var level: FeatureLevel?
     }
 
     /// The files as the swarm's objects. The warnings of all steps are printed together, also before an error.
@@ -89,7 +91,8 @@ enum StackSource {
                 warnings += specs.keepBehavior(of: deployed)
             }
         }
-        return Translated(project: project, name: name, specs: specs, builds: builds, restricted: restricted)
+        return Translated(
+            project: project, name: name, specs: specs, builds: builds, restricted: restricted, level: swarm?.level)
     }
 
     private static func warn(of project: Project, _ later: [Diagnostic], _ invocation: Invocation) {

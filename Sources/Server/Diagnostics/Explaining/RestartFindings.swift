@@ -75,7 +75,7 @@ struct RestartFindings {
             finding.details.append("At least \(recent) tasks of this slot have ended in the last \(period).")
         }
         (finding.exit, finding.output) = (ending.exit, context.output(of: task))
-        finding.remedies = ending.remedies(for: task, context)
+        finding.remedies = ending.remedies(for: task, context) + ReadOnlyFiles.remedies(for: task, ending, context)
         return finding
     }
 

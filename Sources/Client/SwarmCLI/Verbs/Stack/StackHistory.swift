@@ -105,6 +105,7 @@ extension StackVerbs {
                     + "which \(missing.count == 1 ? "has" : "have") been removed")
         }
         var specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
+        specs.keepProjectVolumes(of: snapshot.state)
         StackIntent.keepProtections(in: &specs, over: snapshot, isRevision: true, invocation)
         var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.

@@ -37,7 +37,7 @@ struct MountRoutes: Sendable {
     /// What the leader cannot know of a service that has just been written: the volumes of an image that no task has
     /// run yet, what the nodes have under its volumes' names, and the snapshots at its target.
     func warnings(about spec: ServiceSpec, rehearsedIn copy: ObjectStore?) async -> [String] {
-        let paths: [String] = await imageVolumes(of: spec)
+        let paths: [String] = await imageVolumes(of: spec.taskTemplate.containerSpec?.image)
         guard !paths.isEmpty || spec.options.backupTarget != nil else { return [] }
         let current: ObjectStore? = copy != nil ? copy : try? await api.read()
         guard let store = current, let service = store.services.named(spec.name) else { return [] }
@@ -103,7 +103,7 @@ struct MountRoutes: Sendable {
             let service: Service = services[index]
             draft.put(.service(service))
             let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
-            if paths[image] == nil { paths[image] = await imageVolumes(of: service.spec) }
+            if paths[image] == nil { paths[image] = await imageVolumes(of: image) }
         }
         var report: MountReport = Self.report(on: services, imageVolumes: paths, scope, after: draft.store)
         var warnings: [String] = report.warnings
@@ -139,8 +139,8 @@ struct MountRoutes: Sendable {
     }
 
     /// Empty unless this node has the image.
-    private func imageVolumes(of spec: ServiceSpec) async -> [String] {
-        guard let image = spec.taskTemplate.containerSpec?.image else { return [] }
+    func imageVolumes(of image: String?) async -> [String] {
+        guard let image, !image.isEmpty else { return [] }
         let paths: [String]?? = await Deadline.value(within: .seconds(1)) {
             try? await api.images.image(image).configuration.volumes?.keys.sorted()
         }

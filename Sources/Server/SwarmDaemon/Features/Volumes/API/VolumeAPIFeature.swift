@@ -13,6 +13,7 @@ struct VolumeAPIFeature: DaemonFeature {
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
         VolumeAPIRoutes.add(to: &router, api)
         MountRoutes(api: api).add(to: &router)
+        SourceRoute(api: api).add(to: &router)
     }
 
     @concurrent nonisolated func warnings(

@@ -1,3 +1,4 @@
+import ContainerdRuntime
 import SwarmModel
 
 /// The calls between nodes about tracked volumes.
@@ -27,6 +28,9 @@ enum VolumeCalls {
     /// Of these names, those that have options or a plugin. The value says whether a server or a plugin has the data.
     static let mounts = NodeCall<AnyManager, [String], [String: Bool]>(
         "nodes.volumes.mounts", isSlow: true, request: .json, response: .json)
+    /// Of these paths of the node, those that hold something.
+    static let filledPaths = NodeCall<AnyManager, [String], [FilledPath]>(
+        "nodes.volumes.paths", isSlow: true, request: .json(maximumBytes: 2 << 20), response: .json)
     /// Makes a node report now, because its orders have changed.
     static let wake = NodeCall<AnyManager, Wake, Wake>("nodes.volumes.wake")
     static let inventory = NodeCall<AnyManager, InventoryQuery, VolumeInventory>(

@@ -105,6 +105,9 @@ final class VolumeFeature: DaemonFeature {
         }
         calls.on(VolumeCalls.leftBehind) { _, caller in Retirement.obstacles(of: caller.node.id, in: caller.store) }
         calls.on(VolumeCalls.mounts) { names, _ in await self.mounts(among: names) }
+        calls.on(VolumeCalls.filledPaths) { paths, _ throws(SwarmError) in
+            try await BlockingWork.run { FilledPath.find(among: paths) }
+        }
         calls.on(VolumeCalls.wake) { request, _ in
             await self.local?.agent.reportSoon()
             return request

@@ -1,0 +1,251 @@
+package import APITypes
+import SwarmCore
+package import SwarmModel
+
+/// Gives a stack's services the configs, secrets, volumes and bind mounts that stand for their relative mounts.
+package struct MountPlacement {
+    /// What a plan says of one mount.
+    package struct Choice: Sendable, Equatable, Encodable {
+        package var service: String
+        package var source: String
+        package var target: String
+        package var choice: MountChoice
+        package var reason: String
+        /// The name of the config, secret or volume, or the path on the nodes.
+        package var object: String
+        /// Whether the deployed services have another choice, or none.
+        package var isNew: Bool
+
+        enum CodingKeys: String, CodingKey {
+            case service = "Service", source = "Source", target = "Target", choice = "As", reason = "Reason"
+            case object = "Object"
+        }
+
+        package var line: String {
+            let result: String =
+                switch choice {
+                case .files: "is sent with the stack as read-only files"
+                case .volume: "is the volume \(object)"
+                case .bind: "is a bind mount of \(object)"
+                }
+            let isChosen: Bool = !isNew && choice == .bind
+            return "Mount \(source) at \(target) of \(service) \(result), because \(reason)"
+                + (isChosen ? ". `x-swarmd: {as: files}` or `{as: volume}` converts it" : "")
+        }
+    }
+
+    /// This checkout has content for a volume that is filled already. It is an edit unless the secret holds the data.
+    package struct SeedCheck: Sendable {
+        package var secret: ObjectID?
+        /// In Base64. It is nil for content that no secret could hold.
+        package var data: String?
+        /// An error or a warning about the edit.
+        package var complaint: Diagnostic
+    }
+
+    package private(set) var specs: StackSpecs
+    package private(set) var choices: [Choice] = []
+    package private(set) var seedChecks: [SeedCheck] = []
+    package private(set) var warnings: [String] = []
+    private let mounts: ProjectMounts
+    private let state: StackState
+    private let report: SourceReport
+    private let nodes: [Node]
+    private let places: [String: Int]
+
+    package init(
+        _ mounts: ProjectMounts, in specs: StackSpecs, over state: StackState, report: SourceReport, nodes: [Node]
+    ) throws(StackFileErrors) {
+        (self.mounts, self.specs, self.state, self.report, self.nodes) = (mounts, specs, state, report, nodes)
+        places = Dictionary(specs.services.enumerated().map { ($1.spec.name, $0) }) { first, _ in first }
+        var verdicts: [(source: ProjectSource, verdict: SourceJudge.Verdict)] = []
+        var errors: [Diagnostic] = []
+        for facts in mounts.facts {
+            let users: [ServiceSpec] = facts.source.uses.compactMap { places[$0.service] }.map {
+                self.specs.services[$0].spec
+            }
+            let judge = SourceJudge(
+                facts: facts, checkout: mounts.checkout, stack: mounts.stack, users: users, report: report, nodes: nodes
+            )
+            let outer = verdicts.last { $0.source.contains(facts.source) }
+            do throws(SwarmError) {
+                let verdict: SourceJudge.Verdict = try judge.verdict(inside: outer)
+                verdicts.append((facts.source, verdict))
+                try place(facts, verdict, isInBind: outer?.verdict.choice == .bind)
+            } catch { errors.append(facts.source.error(error.message)) }
+        }
+        guard errors.isEmpty else { throw StackFileErrors(errors) }
+        self.specs.secrets.sort { $0.name < $1.name }
+        self.specs.configs.sort { $0.name < $1.name }
+    }
+
+    private mutating func place(_ facts: SourceFacts, _ verdict: SourceJudge.Verdict, isInBind: Bool) throws(SwarmError)
+    {
+        let name: String = facts.source.objectName(in: mounts.stack)
+        // The folder around it brings the same files along, or the same folder of the node.
+        let isInOuter: Bool = verdict.choice == .files && !facts.staysOutOfFiles || verdict.choice == .bind && isInBind
+        let uses: [ProjectSource.Use] = facts.source.uses.filter { !$0.isImplied || !isInOuter }
+        guard !uses.isEmpty else { return }
+        var object: String = name
+        switch verdict.choice {
+        case .files: try send(facts, as: name, to: uses)
+        case .volume:
+            let volume: ProjectVolumeMount = try volume(for: facts, named: name)
+            for use in uses { edit(use) { volume.put(at: use.target, isReadOnly: use.isReadOnly, in: &$0) } }
+        case .bind:
+            let path: String = verdict.path ?? facts.source.path
+            guard !mounts.checkout.folder.isUpload || !FilePath.isInside(path, mounts.checkout.directory) else {
+                throw SwarmError(
+                    .invalidArgument, "an uploaded stack has no folder to bind: write the path on the nodes")
+            }
+            let hosts: Set<String> = Set(
+                uses.compactMap { bind(path, for: $0, of: facts, on: verdict.node, creates: isInBind) })
+            object = path + (hosts.isEmpty ? "" : " on " + hosts.sorted().joined(separator: ", "))
+        }
+        let isNew: Bool =
+            switch (facts.deployed, verdict.choice) {
+            case (.files, .files), (.volume, .volume), (.bind, .bind): false
+            default: true
+            }
+        choices += uses.map {
+            Choice(
+                service: $0.service, source: facts.source.shown, target: $0.target, choice: verdict.choice,
+                reason: verdict.reason, object: object, isNew: isNew)
+        }
+    }
+
+    private mutating func edit(_ use: ProjectSource.Use, _ change: (inout ContainerSpec) -> Void) {
+        guard let index = places[use.service], var container = specs.services[index].spec.taskTemplate.containerSpec
+        else { return }
+        change(&container)
+        specs.services[index].spec.taskTemplate.containerSpec = container
+    }
+
+    // MARK: Files
+
+    private func packer(_ facts: SourceFacts) -> SourcePacker? {
+        facts.tree.map { SourcePacker(source: facts.source, tree: $0, checkout: mounts.checkout) }
+    }
+
+    private func labels(_ source: ProjectSource) -> [String: String] {
+        [StackLabel.namespace: mounts.stack, StackLabel.projectPath: source.relative]
+    }
+
+    private mutating func send(_ facts: SourceFacts, as name: String, to uses: [ProjectSource.Use]) throws(SwarmError) {
+        var labels: [String: String] = labels(facts.source)
+        if facts.source.isWritable, facts.source.asked == nil { labels[StackLabel.askedWritable] = "true" }
+        for use in uses { edit(use) { $0.replaceMount(at: use.target, with: nil) } }
+        for parcel in try packer(facts)?.files() ?? [] {
+            try add(parcel, named: name, labels: labels)
+            let (config, secret): (String?, String?) = parcel.isSecret ? (nil, name) : (name, nil)
+            for use in uses {
+                edit(use) { $0.refer(at: use.target, config: config, secret: secret, mode: parcel.plainMode ?? 0o444) }
+            }
+        }
+    }
+
+    private mutating func add(_ parcel: SourceParcel, named name: String, labels: [String: String]) throws(SwarmError) {
+        let taken: [String] = parcel.isSecret ? specs.secrets.map(\.name) : specs.configs.map(\.name)
+        guard !taken.contains(name) else { throw Self.conflict(name) }
+        do { try NameRule.checkFile(name) } catch {
+            throw SwarmError(.invalidArgument, "the stack's name is too long for an object that holds it: shorten it")
+        }
+        let (data, driver): (String, Driver?) = (Base64.string(parcel.bytes), parcel.plainMode == nil ? .archive : nil)
+        if parcel.isSecret {
+            specs.secrets.append(SecretSpec(name: name, labels: labels, data: data, templating: driver))
+        } else {
+            specs.configs.append(ConfigSpec(name: name, labels: labels, data: data, templating: driver))
+        }
+    }
+
+    private static func conflict(_ name: String) -> SwarmError {
+        SwarmError(.conflict, "its object would be \(name), which the stack files define too: rename that one")
+    }
+
+    // MARK: Volumes
+
+    private mutating func volume(for facts: SourceFacts, named name: String) throws(SwarmError) -> ProjectVolumeMount {
+        if case .volume(let deployed) = facts.deployed {
+            noteEdit(of: facts, seed: state.secrets.first { $0.spec.name == deployed.seedSecret }, volume: name)
+            return deployed
+        }
+        let others: [Mount] = specs.services.flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }
+        guard !others.contains(where: { $0.source == name }) else { throw Self.conflict(name) }
+        var volume = ProjectVolumeMount(mount: Mount(type: "volume", source: name))
+        volume.mount.volumeOptions = VolumeOptions(
+            noCopy: true, labels: labels(facts.source), subpath: facts.isFile ? facts.source.name : nil)
+        if report.volumes.contains(name) {
+            let seed: Secret? = StackVersions.secrets(of: name, mounts.stack, state).last {
+                $0.spec.templating == .archive
+            }
+            noteEdit(of: facts, seed: seed, volume: name)
+            volume.seedSecret = seed?.spec.name
+            if seed != nil || facts.hasContent && !facts.isFile { return volume }
+        } else if !facts.hasContent, facts.source.asked == nil, !report.silent.isEmpty {
+            let names: String = report.silent.prefix(StackLimits.listedMax).joined(separator: ", ")
+            warnings.append(
+                "\(facts.source.shown) starts as an empty volume, although \(names) could not be asked for data at "
+                    + "\(facts.source.path). If it is there, use \(MountChoice.bind.key)")
+        }
+        guard let seed = try packer(facts)?.seed(isFile: facts.isFile) else { return volume }
+        try add(seed, named: name, labels: labels(facts.source))
+        if seed.isSecret { volume.seedSecret = name } else { volume.seedConfig = name }
+        return volume
+    }
+
+    private mutating func noteEdit(of facts: SourceFacts, seed: Secret?, volume: String) {
+        guard facts.source.asked == nil, facts.hasContent else { return }
+        var complaint: Diagnostic = facts.source.error(
+            "\(facts.source.shown) has content that the volume \(volume) was not filled with, and that no task would "
+                + "get. Add `:ro` to send it as files, or keep the volume as it is with \(MountChoice.volume.key)")
+        // Compose on the same machine writes to a checkout's data.
+        if facts.sign?.mayBeConfiguration == false { complaint.severity = .warning }
+        let parcel: SourceParcel? = try? packer(facts)?.seed(isFile: facts.isFile)
+        seedChecks.append(
+            SeedCheck(secret: seed?.id, data: parcel.map { Base64.string($0.bytes) }, complaint: complaint))
+    }
+
+    // MARK: Bind mounts
+
+    /// Returns the name of the node that the service has to stay on.
+    private mutating func bind(
+        _ path: String, for use: ProjectSource.Use, of facts: SourceFacts, on node: String?, creates: Bool
+    ) -> String? {
+        guard let index = places[use.service] else { return nil }
+        let deployed: TaskSpec? = state.services.first { $0.spec.name == use.service }?.spec.taskTemplate
+        let target: String = ContainerPath.normalized(use.target)
+        let former: Mount? = deployed?.containerSpec?.mounts?.first { $0.mountPoint == target && $0.source == path }
+        edit(use) { container in
+            var mount: Mount =
+                container.mounts?.first { $0.mountPoint == target }
+                ?? Mount(type: "bind", target: use.target, readOnly: use.isReadOnly ? true : nil)
+            if FilePath.clean(mount.source ?? "") != path { mount.source = path }
+            if creates, facts.source.asked == nil, former.map({ $0.bindOptions?.createMountpoint == true }) ?? true {
+                mount.bindOptions = mount.bindOptions ?? BindOptions()
+                mount.bindOptions?.createMountpoint = true
+            }
+            container.replaceMount(at: use.target, with: mount)
+        }
+        guard facts.source.asked == nil,
+            let home = nodes.first(where: { $0.id == node }) ?? formerHome(of: path, for: use)
+        else { return nil }
+        var placement: Placement = specs.services[index].spec.taskTemplate.placement ?? Placement()
+        // The stack file may have moved the service since, and a sidecar runs where its partner does.
+        guard node != nil || home.satisfies(placement), !specs.services[index].spec.isSidecar else { return nil }
+        placement.constraints = ((placement.constraints ?? []) + [Self.constraint(for: home)]).withoutRepeats
+        specs.services[index].spec.taskTemplate.placement = placement
+        return home.displayName
+    }
+
+    /// The node that an earlier deployment has tied this service to, or else another user of the path.
+    private func formerHome(of path: String, for use: ProjectSource.Use) -> Node? {
+        let users: [ServiceSpec] = state.services.map(\.spec).filter { spec in
+            spec.taskTemplate.containerSpec?.mounts?.contains { $0.type == "bind" && $0.source == path } == true
+        }
+        let own: [ServiceSpec] = users.filter { $0.name == use.service }
+        let constraints: [String] = (own.isEmpty ? users : own).flatMap { $0.taskTemplate.placement?.constraints ?? [] }
+        return nodes.first { constraints.contains(Self.constraint(for: $0)) }
+    }
+
+    private static func constraint(for node: Node) -> String { "node.id==" + node.id }
+}

@@ -1,0 +1,88 @@
+import APITypes
+import Compose
+import SwarmClient
+import SwarmCore
+import SwarmModel
+
+/// Makes a project's relative mounts follow its stack.
+enum StackProjectFiles {
+    /// Changes the specs, and gives the state the content of the archives that they may equal.
+    static func follow(
+        _ source: StackSource.Translated, _ specs: inout StackSpecs, _ state: inout StackState,
+        _ invocation: Invocation
+    ) async throws -> [MountPlacement.Choice] {
+        guard source.level == .newest else {
+            let reason: String =
+                source.level == nil
+                ? "this daemon takes no files" : "the swarm is below feature level \(FeatureLevel.newest)"
+            let isUploaded: Bool = invocation.hosted != nil
+            try report(source.project.problems(ofBinding: specs, because: reason, isUploaded: isUploaded), invocation)
+            return []
+        }
+        let (client, folder): (EngineClient, any ProjectFolder) = (
+            invocation.client, invocation.hosted?.files ?? StackDisk()
+        )
+        let placement: MountPlacement
+        do {
+            guard let mounts = try ProjectMounts(of: source.project, specs, over: state, in: folder) else { return [] }
+            let query: SourceQuery? = mounts.query(for: specs)
+            let nodes: [Node] = query != nil || mounts.hasBinds ? try await client.nodes() : []
+            placement = try MountPlacement(
+                mounts, in: specs, over: state, report: try await ask(query, invocation), nodes: nodes)
+        } catch let errors as StackFileErrors {
+            throw CommandFailure(errors.description + "\nNothing was changed.")
+        }
+        try report(await edits(among: placement.seedChecks, client), invocation)
+        for warning in placement.warnings { invocation.console.complain("Warning: " + warning.printable) }
+        specs = placement.specs
+        try await readArchives(of: specs, into: &state, client)
+        return placement.choices
+    }
+
+    private static func ask(_ query: SourceQuery?, _ invocation: Invocation) async throws -> SourceReport {
+        guard var query else { return SourceReport() }
+        // An upload's paths are made up.
+        if invocation.hosted != nil { query.paths = [] }
+        do throws(SwarmError) {
+            return try EngineClient.decode(await invocation.client.post("/swarmd/mounts/sources", body: query))
+        } catch {
+            // A viewer may plan, but cannot deploy.
+            guard error.code == .permissionDenied else { throw error }
+            return SourceReport()
+        }
+    }
+
+    private static func edits(among checks: [MountPlacement.SeedCheck], _ client: EngineClient) async throws
+        -> [Diagnostic]
+    {
+        var found: [Diagnostic] = []
+        for check in checks {
+            if let id = check.secret, let data = check.data, try await client.secret(id, holds: data).now { continue }
+            found.append(check.complaint)
+        }
+        return found
+    }
+
+    private static func report(_ problems: [Diagnostic], _ invocation: Invocation) throws(CommandFailure) {
+        for warning in problems where warning.severity == .warning {
+            invocation.console.complain("Warning: " + warning.description.printable)
+        }
+        let errors = StackFileErrors(problems)
+        guard errors.diagnostics.isEmpty else { throw CommandFailure(errors.description + "\nNothing was changed.") }
+    }
+
+    /// A list leaves out the archives. The versions in use are read first, because one of them is usually the same.
+    private static func readArchives(
+        of specs: StackSpecs, into state: inout StackState, _ client: EngineClient
+    ) async throws {
+        let used = Set(state.services.flatMap { $0.spec.taskTemplate.containerSpec?.configs ?? [] }.map(\.configID))
+        for spec in specs.configs where spec.templating == .archive {
+            let versions: [ObjectID] = StackVersions.configs(of: spec.name, specs.namespace, state).reversed().map(\.id)
+            for id in versions.filter(used.contains) + versions.filter({ !used.contains($0) }) {
+                guard let index = state.configs.firstIndex(where: { $0.id == id }) else { continue }
+                state.configs[index] = try await client.get("/configs/\(id)")
+                if state.configs[index].spec.data == spec.data { break }
+            }
+        }
+    }
+}
