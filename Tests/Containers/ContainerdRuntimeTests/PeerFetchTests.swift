@@ -4,6 +4,7 @@ import Logging
 import Ports
 import RegistryClient
 import SwarmCore
+import SwarmModel
 import Synchronization
 import Testing
 
@@ -138,10 +139,39 @@ private final class Holders: ImagePeers {
     @Test func `the digest of a built image outlives the tag that it was loaded with`() async throws {
         try await withNodes { sender, _, receiver in
             let first = try await add(to: sender, "LABEL com.swarmd.built=true")
-            let digest = try await sender.distribution(tag, registryAuth: nil).digest
+            let digest = first.targetDigest
             _ = try await add(to: sender, "ENV VERSION=2")
             try await receiver.ensure("\(tag)@\(digest)", registryAuth: nil)
             #expect(try await receiver.resolve("\(tag)@\(digest)").id == first.id)
+        }
+    }
+
+    @Test func `a digest that a lookup has given out outlives its tag`() async throws {
+        try await withNodes { sender, _, receiver in
+            let (tags, reference) = (LocalTags(sender), try #require(ImageReference(tag)))
+            let first = try await add(to: sender, "ENV VERSION=1")
+            var state = try #require(try await tags.report(on: reference, digests: []).state)
+            state.registryDigest = TagState.absent
+            try await tags.update(state, of: reference)
+            try await tags.keep(first.targetDigest, of: reference)
+            #expect(try await tags.report(on: reference, digests: []).state == state)
+            #expect(try await SharedImageStore(sender).inventory(for: ImageKey(tag)).images[0].namedAt == state.since)
+
+            let second = try await add(to: sender, "ENV VERSION=2")
+            try await tags.update(state, of: reference)
+            let report = try await tags.report(on: reference, digests: [first.targetDigest])
+            #expect(report.state?.digest == second.targetDigest && report.state?.registryDigest == nil)
+            #expect(report.versions.map(\.isShared) == [true])
+            try await receiver.ensure("\(tag)@\(first.targetDigest)", registryAuth: nil)
+            #expect(try await receiver.resolve("\(tag)@\(first.targetDigest)").id == first.id)
+        }
+    }
+
+    @Test func `a node that has the pinned digest under the tag fetches nothing`() async throws {
+        try await withNodes { _, holders, receiver in
+            let own = try await add(to: receiver)
+            try await receiver.ensure("\(tag)@\(own.targetDigest)", registryAuth: nil)
+            #expect(holders.reads.withLock { $0.isEmpty })
         }
     }
 

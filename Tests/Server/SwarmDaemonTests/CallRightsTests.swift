@@ -40,6 +40,7 @@ struct CallRightsTests {
                 "image-inventory", "image-policies", "peering.directory", "peering.health", "placement.loads",
                 "policy.quarantined", "policy.refusals", "relay", "settings", "stream", "traffic.connections",
                 "usage.counters", "volumes.compare", "volumes.discard", "volumes.list", "volumes.wake",
+                "image-supply", "image-tag", "image-tag-note",
                 "image-presence", "webhook-backlog", "webhook-progress", "edge.problems",
                 "paths.listen", "paths.send", "volumes.mounts",
             ].map { "nodes." + $0 })

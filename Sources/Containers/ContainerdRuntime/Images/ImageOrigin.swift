@@ -1,11 +1,14 @@
 import ContainerdAPI
+import SwarmCore
 import SwarmModel
+import SwiftProtobuf
 
 /// Where a name of an image came from. It is kept in the labels of containerd's record.
 enum ImageOrigin: Sendable, Equatable {
     /// Built, loaded, imported, committed or tagged here. Earlier releases left pulled images like this too.
     case local
-    /// The digest or the ID under which a build on this node has stored its result.
+    /// The digest or the ID under which a build on this node has stored its result, or a digest that a lookup has
+    /// given out for a tag of this node.
     case build
     /// Pulled from a registry or pushed to one.
     case registry
@@ -46,6 +49,9 @@ enum ImagePuller: String, Sendable {
 
 extension Containerd_Services_Images_V1_Image {
     var puller: ImagePuller? { labels[ImagePuller.label].flatMap(ImagePuller.init) }
+    var changedAt: Timestamp { Timestamp(nanoseconds: updatedAt.seconds &* 1_000_000_000 &+ Int64(updatedAt.nanos)) }
+    /// A lookup changes a tag's record, but not its age.
+    var namedAt: Timestamp { TagState(of: self)?.since ?? changedAt }
 }
 
 extension [ResolvedImage] {

@@ -79,14 +79,14 @@ extension ImageService {
         if Task.isCancelled { throw SwarmError(.unavailable, "the pull of \(reference) was cancelled") }
     }
 
-    /// What a registry says about an image, without fetching it. This node answers for an image that it has built.
+    /// What a registry says about an image, without fetching it. This node answers for a digest that it has built.
     package nonisolated func distribution(
         _ reference: String, registryAuth: String?, known: String? = nil
     ) async throws(SwarmError) -> DistributionInfo {
         guard let parsed = ImageReference(reference) else {
             throw SwarmError(.invalidArgument, "invalid reference format: \(reference)")
         }
-        if let built = try await SharedImageStore(self).builtImage(reference) { return built }
+        if parsed.digest != nil, let built = try await SharedImageStore(self).builtImage(reference) { return built }
         let start = ContinuousClock.now
         do {
             return try await source(parsed, registryAuth: registryAuth).read { repository throws(SwarmError) in
@@ -183,6 +183,7 @@ extension ImageService {
                 else { continue }
                 try await putRecords([name], top, origin: .registry, puller: .user)
             }
+            if reference.digest == nil { try await LocalTags(self).yieldToRegistry(names[0], digest: top.digest) }
         }
         if puller == .user { try await LayerRepair(images: self).repair(pinned) }
         await report(ImageProgress(status: "Digest: \(top.digest)"))

@@ -51,6 +51,10 @@ extension ImageService {
             let manifest = try await push.run(as: tag)
             try await putRecords(
                 ["\(reference.repository)@\(manifest.digest)"], manifest, origin: .registry, puller: .user)
+            // Of an index, only this machine's manifest was pushed.
+            if let now = try? await resolve(image.name), now.id == image.id {
+                try await LocalTags(self).yieldToRegistry(image.name, digest: now.targetDigest)
+            }
         }
     }
 }
@@ -126,8 +130,9 @@ private struct ImagePush: Sendable {
     private func isDeployed() async throws(SwarmError) -> Bool {
         let pinned = "\(repository.reference.repository)@\(image.targetDigest)"
         // An earlier push has given the registry this digest already.
-        if try await service.record(named: pinned).map(ImageOrigin.init(of:)) == .registry { return true }
-        guard SharedImageStore.isBuilt(image) else { return false }
+        let origin: ImageOrigin? = try await service.record(named: pinned).map(ImageOrigin.init(of:))
+        if origin == .registry { return true }
+        guard SharedImageStore.isBuilt(image) || origin == .build else { return false }
         let names = try await service.list().filter { $0.targetDigest == image.targetDigest }.map(\.name)
         let reasons = try await SharedImageStore(service).objections(toRemoving: Set(names))
         return reasons[pinned] != nil || reasons[image.name] != nil

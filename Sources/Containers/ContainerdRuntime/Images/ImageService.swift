@@ -261,12 +261,16 @@ package actor ImageService {
         _ names: [String], _ target: BlobDescriptor, origin: ImageOrigin = .local, puller: ImagePuller? = nil
     ) async throws(SwarmError) {
         try await blobFiles.sync()
+        let source: TagState.Source? = origin == .local ? .node : puller == .user ? .registry : nil
+        let now: Timestamp = Timestamp(nanoseconds: Self.wallClock())
+        let state: String? = source.flatMap { TagState($0, digest: target.digest, since: now).text }
         for name in names {
             defer { invalidate(name) }
             let image = Containerd_Services_Images_V1_Image.with {
                 $0.name = name
                 $0.labels = origin.labels
                 $0.labels[ImagePuller.label] = puller?.rawValue
+                $0.labels[TagState.label] = Self.isNameless(name) ? nil : state
                 $0.target.mediaType = target.mediaType
                 $0.target.digest = target.digest
                 $0.target.size = target.size

@@ -1,11 +1,11 @@
 import EngineHTTP
 import NIOHTTP1
-import Ports
-import SwarmCore
+package import Ports
+package import SwarmCore
 import SwarmModel
 
 /// The answer of `GET /distribution/NAME/json`. Beyond Docker's, a registry's refusal has a `reason`.
-enum DistributionAnswer {
+package enum DistributionAnswer {
     static func response(to request: Request, from images: any ImageStore) async throws(SwarmError) -> Response {
         let headers: HTTPHeaders = request.head.headers
         do throws(SwarmError) {
@@ -20,7 +20,7 @@ enum DistributionAnswer {
         }
     }
 
-    private static func body(_ found: DistributionInfo) -> JSONValue {
+    package static func body(_ found: DistributionInfo) -> JSONValue {
         let descriptor: JSONValue = [
             "mediaType": .string(found.mediaType), "digest": .string(found.digest), "size": .integer(found.sizeBytes),
         ]

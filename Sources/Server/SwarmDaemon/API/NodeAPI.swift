@@ -36,6 +36,8 @@ struct NodeAPI: ControlPlane {
     @NodeLoop func localState() -> LocalSwarmState { LocalSwarmState(node.lifecycle, node.driver) }
 
     func submit(_ request: ControlRequest, as principal: Principal) async throws(SwarmError) -> ControlResponse {
+        let repinned = await ForcedUpdate(api: self).repinning(request, for: principal)
+        let request: ControlRequest = repinned?.request ?? request
         var principal = principal
         for feature in node.features { principal = try await feature.willSubmit(request, as: principal) }
         if node.context.tracer != nil { principal = RequestTracer.addingSpan(to: principal) }
@@ -53,6 +55,7 @@ struct NodeAPI: ControlPlane {
             return try await removeNode(id, force: force, isWiped: isWiped, as: principal)
         default:
             var warnings: [String] = try await review(request)
+            if let repinned { warnings.append(repinned.notice) }
             let response = try await write(request, as: principal)
             if let spec = request.deployedSpec {
                 for feature in node.features { warnings += await feature.warnings(about: spec, rehearsedIn: nil, self) }

@@ -18,13 +18,38 @@ has_no_container() { [ -z "$(for node in 1 2 3; do cluster docker $node ps -aq -
 prune() { cluster docker "$1" image prune --all --force --filter label=part=images >/dev/null; }
 received=swarmd_image_received_bytes_total
 
-# A tag that only one manager has, and the stock client.
-make_image loaded:1 one
-docker service create --detach --name loaded --mode global --stop-signal KILL --update-parallelism 0 \
+image_of() { ctl service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' "$1"; }
+
+# Each client pins the tag that was last made on any manager.
+cat >"$work/made.yml" <<'END'
+services:
+  app:
+    {image: "made:1", command: sleep 1000, stop_signal: KILL, deploy: {mode: global, update_config: {parallelism: 0}}}
+END
+make_image made:1 one
+cluster docker 2 stack deploy --detach -c "$work/made.yml" made >/dev/null
+one=$(image_of made_app)
+[[ $one == made:1@sha256:* ]] || fail "the imported image is not pinned: $one"
+eventually 60 "the imported image runs on all nodes" runs_everywhere made_app one
+make_image made:1 two
+cluster ctl 3 stack deploy -c "$work/made.yml" made >/dev/null
+eventually 60 "the new image runs on all nodes" runs_everywhere made_app two
+ctl stack plan -c "$work/made.yml" made >/dev/null 2>&1 || fail "an unchanged image has a plan"
+ctl service rollback --detach made_app >/dev/null
+eventually 60 "the earlier image runs again" runs_everywhere made_app one
+eventually 30 "a forced update" ctl service update --detach --force made_app
+is "the image after a rollback and a forced update" "$one" "$(image_of made_app)"
+make_image made:1 three
+eventually 30 "a forced update" docker service update --detach --force made_app
+eventually 60 "a forced update takes the image that was loaded since" runs_everywhere made_app three
+ctl stack rm made >/dev/null
+
+# A tag that only one manager has, in a service that is not pinned.
+make_image loaded:1 first
+docker service create --detach --no-resolve-image --name loaded --mode global --stop-signal KILL --update-parallelism 0 \
   loaded:1 sleep 1000 >/dev/null 2>&1
-eventually 60 "the loaded image runs on all nodes" runs_everywhere loaded one
-is "a loaded image is not pinned" loaded:1 \
-  "$(ctl service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Image}}' loaded)"
+eventually 60 "the loaded image runs on all nodes" runs_everywhere loaded first
+is "the image without a lookup" loaded:1 "$(image_of loaded)"
 before=$(metric 3 $received)
 [ "$before" -gt 500000 ] || fail "node 3 received only $before bytes"
 

@@ -38,14 +38,13 @@ package struct SharedImageStore: Sendable {
             }
             guard pinned != .registry, origins[record.name] != .registry,
                 let image = try await unlessMissing({ try await images.describe(record) }),
-                pinned != .local || Self.isBuilt(image)
+                Self.isOffered(image, pinned: pinned)
             else { continue }
-            let namedAt: Int64 = record.updatedAt.seconds &* 1_000_000_000 &+ Int64(record.updatedAt.nanos)
             shared.append(
                 SharedImage(
                     name: record.name, id: image.id, digest: record.target.digest, mediaType: record.target.mediaType,
                     size: record.target.size, architecture: image.architecture,
-                    namedAt: Timestamp(nanoseconds: namedAt), tagOwner: image.origin.tagOwner))
+                    namedAt: record.namedAt, tagOwner: image.origin.tagOwner))
         }
         return shared.sorted { ($1.namedAt, $0.name) < ($0.namedAt, $1.name) }
     }
@@ -57,8 +56,9 @@ package struct SharedImageStore: Sendable {
         let repository: String? = ImageReference(key.name)?.repository
         var hasVersions: Bool = false
         for image in offered.images where !hasVersions && ImageReference(image.name)?.repository == repository {
-            // Only a built image is pinned to a digest without a registry.
-            hasVersions = key.isTag ? true : (try? await images.resolve(image.name)).map(Self.isBuilt) == true
+            // Only a built image and one that a lookup has given out are pinned to a digest without a registry.
+            let version: ResolvedImage? = key.isTag ? nil : try? await images.resolve(image.name)
+            hasVersions = key.isTag || version.map { Self.isBuilt($0) || $0.origin == .build } == true
         }
         offered.images = offered.images.filter(key.matches)
         return ImagePresence(
@@ -97,7 +97,7 @@ package struct SharedImageStore: Sendable {
         try await PeerImageFetch(images: images, peers: peers, key: key).run(from: location)
     }
 
-    /// The digest of a tag that was built on this node and not pushed, for clients that pin a service's image.
+    /// Describes a digest that was built on this node and not pushed.
     func builtImage(_ reference: String) async throws(SwarmError) -> DistributionInfo? {
         guard let key = ImageKey(reference), let image = try? await images.resolve(reference), Self.isBuilt(image),
             image.origin.tagOwner == nil, let shared = try await inventory(for: key).images.first(where: key.matches)
@@ -118,7 +118,13 @@ package struct SharedImageStore: Sendable {
         return await peers.objections(to: ImageRemovalQuery(removed: removed, remaining: remaining))
     }
 
-    static func isBuilt(_ image: ResolvedImage) -> Bool { image.configuration.labels?[ImageRule.builtLabel] == "true" }
+    static func isBuilt(_ image: ResolvedImage) -> Bool { isBuilt(image.configuration) }
+    static func isBuilt(_ image: ImageConfiguration) -> Bool { image.labels?[ImageRule.builtLabel] == "true" }
+
+    /// `pinned` is the origin of the image's digest in its repository, if the node has that name.
+    static func isOffered(_ image: ResolvedImage, pinned: ImageOrigin?) -> Bool {
+        image.origin != .registry && pinned != .registry && (pinned != .local || isBuilt(image))
+    }
 
     private static func mayMatch(_ key: ImageKey?, _ record: Containerd_Services_Images_V1_Image) -> Bool {
         switch key?.kind {

@@ -35,6 +35,12 @@ struct TaskImage: Sendable {
     private func ensureOnce() async throws(SwarmError) {
         let local: ResolvedImage? = try await unlessMissing { try await images.use(reference) }
         if let local, local.origin.tagOwner == nil || !key.isTag { return try await ensureWithoutPeers() }
+        // A node that has loaded the same archive needs no other node.
+        if var tag = ImageReference(reference), let digest = tag.digest.take(),
+            try await LocalTags(images).keep(digest, of: tag)
+        {
+            return try await ensureWithoutPeers()
+        }
         let location: ImageLocation? = try? await peers.locate(key, thorough: local != nil)
         if let location, let image = location.image {
             guard image.digest != local?.targetDigest, await !isInRegistry() else {

@@ -1,3 +1,4 @@
+import ContainerdRuntime
 import Execution
 import SwarmCore
 import SwarmModel
@@ -22,6 +23,12 @@ enum ImageCalls {
     static let presence = NodeCall<AnyManager, String, ImagePresence>("nodes.image-presence")
     /// The leader to any node: fetch this image. The answer is false while the fetch is in progress.
     static let copy = NodeCall<AnyManager, String, Bool>("nodes.image-copy")
+    /// A manager to any node: how would you get this image for a task that has no login?
+    static let supply = NodeCall<AnyManager, String, ImageAccessCheck.Supply>("nodes.image-supply")
+    /// A manager to any node: what do you have under this tag, and of these digests?
+    static let tag = NodeCall<AnyManager, TagQuery, TagReport>("nodes.image-tag")
+    /// A manager to another: record this about your tag. The answer means nothing.
+    static let tagNote = NodeCall<AnyManager, TagNote, Bool>("nodes.image-tag-note")
 
     struct Locate: Codable, Sendable {
         var image: String
@@ -37,6 +44,31 @@ enum ImageCalls {
     struct InventoryRequest: Codable, Sendable {
         /// Nil asks for all.
         var image: String?
+    }
+
+    struct TagQuery: Codable, Sendable {
+        var tag: String
+        var digests: [String]
+    }
+
+    struct TagNote: Codable, Sendable {
+        var tag: String
+        var state: TagState?
+        /// The digest that a client has got for the tag.
+        var keep: String?
+
+        func apply(to tags: LocalTags) async throws(SwarmError) {
+            let reference: ImageReference = try ImageCalls.reference(tag)
+            if let state { try await tags.update(state, of: reference) }
+            if let keep { try await tags.keep(keep, of: reference) }
+        }
+    }
+
+    static func reference(_ tag: String) throws(SwarmError) -> ImageReference {
+        guard try key(tag).isTag, let reference = ImageReference(tag) else {
+            throw SwarmError(.invalidArgument, "invalid tag in a call")
+        }
+        return reference
     }
 
     static func key(_ name: String) throws(SwarmError) -> ImageKey {

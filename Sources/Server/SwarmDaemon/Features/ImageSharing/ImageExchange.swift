@@ -6,6 +6,7 @@ import HostSystem
 import RegistryClient
 import Store
 import SwarmCore
+import SwarmModel
 import SwarmNode
 
 /// Makes this node's calls about shared images, and answers those of other nodes.
@@ -21,6 +22,8 @@ final class ImageExchange: DaemonFeature, ImagePeers {
     private let driver: NodeDriver
     private let nodeCalls: NodeCalls
     private var server: ImageServer?
+    /// Nil on a node without containerd.
+    private(set) var tags: LocalTags?
 
     init(_ node: NodeParts) {
         (context, driver, nodeCalls) = (node.context, node.driver, node.nodeCalls)
@@ -41,10 +44,26 @@ final class ImageExchange: DaemonFeature, ImagePeers {
         }
         let copies: OrderedCopies = OrderedCopies(store)
         host.calls.on(ImageCalls.copy) { name, _ throws(SwarmError) in try await copies.make(ImageCalls.key(name)) }
+        let (images, tags): (ImageService, LocalTags) = (host.runtime.images, LocalTags(host.runtime.images))
+        self.tags = tags
+        host.calls.on(ImageCalls.supply) { name, _ throws(SwarmError) in
+            try await ImageAccessCheck.supply(of: ImageCalls.key(name), images)
+        }
+        host.calls.on(ImageCalls.tag) { query, _ throws(SwarmError) in
+            try await tags.report(on: ImageCalls.reference(query.tag), digests: query.digests)
+        }
+        host.calls.on(ImageCalls.tagNote) { note, _ throws(SwarmError) in
+            try await note.apply(to: tags)
+            return true
+        }
         await store.connect(to: self)
     }
 
-    func addRoutes(to router: inout Router, _ api: NodeAPI) { RollbackImageCheck(api: api).add(to: &router) }
+    func addRoutes(to router: inout Router, _ api: NodeAPI) {
+        RollbackImageCheck(api: api).add(to: &router)
+        ImageAccessCheck(api: api).add(to: &router)
+        TagRoute(api: api).add(to: &router)
+    }
 
     /// Keeps the images that services need on two nodes, until the task is cancelled.
     func run(_ api: NodeAPI) async { await replicator.run() }
@@ -148,4 +167,8 @@ final class ImageExchange: DaemonFeature, ImagePeers {
             ImageCalls.read, request, to: client.route(to: request.holder), needsManager: false,
             timeout: Self.readTimeout)
     }
+}
+
+extension NodeAPI {
+    @NodeLoop var localTags: LocalTags? { node.feature(ImageExchange.self)?.tags }
 }

@@ -1,9 +1,7 @@
 import APITypes
 import EngineHTTP
 import Execution
-import FoundationEssentials
 import HostSystem
-import NIOCore
 import NIOHTTP1
 import Ports
 import Store
@@ -13,7 +11,6 @@ import SwarmNode
 
 /// Looks for the image that a rollback would return to, on the nodes and then in its registry.
 struct RollbackImageCheck: Sendable {
-    private static let maximumSpecBytes: Int = 8 << 20
     private static let nodeTimeout: Duration = .seconds(3)
     private static let registryTimeout: Duration = .seconds(5)
 
@@ -22,23 +19,8 @@ struct RollbackImageCheck: Sendable {
     /// A stack's rollback is a series of updates, so its client asks beforehand, with each service's spec.
     func add(to router: inout Router) {
         router.on(.POST, "/swarmd/image-availability", access: .deployer, stacks: .filtered) { request in
-            let body: ByteBuffer = try await request.body.collect(upTo: Self.maximumSpecBytes)
-            guard let spec = try? JSONDecoder().decode(ServiceSpec.self, from: Data(body.readableBytesView)) else {
-                throw SwarmError(.invalidArgument, "cannot find the image: the body must be a service's spec in JSON")
-            }
-            let stack: String? = spec.labels?[StackLabel.namespace]
-            if !request.principal.covers(stack: stack) {
-                try request.requireAllStacks(to: "look for the image of a service outside its stacks")
-            }
-            let store: ObjectStore = try await api.read()
-            var login: String? = request.head.headers.first(name: "x-registry-auth")
-            // A stored login goes only to the registry that it is for.
-            if login == nil, let old = store.services.named(spec.name), old.spec.labels?[StackLabel.namespace] == stack,
-                Self.registry(of: old.spec) == Self.registry(of: spec)
-            {
-                login = old.registryAuth
-            }
-            return try .report(await report(on: spec, login: login, in: store))
+            let question: ImageQuestion = try await ImageQuestion(request, api)
+            return try .report(await report(on: question.spec, login: question.login, in: question.store))
         }
     }
 
@@ -96,5 +78,4 @@ struct RollbackImageCheck: Sendable {
     }
 
     private static func image(of spec: ServiceSpec) -> String? { spec.taskTemplate.containerSpec?.image }
-    private static func registry(of spec: ServiceSpec) -> String? { ImageReference(image(of: spec) ?? "")?.domain }
 }
