@@ -146,8 +146,14 @@ package struct ImageDistribution: Sendable, Decodable {
     }
     package var descriptor: Descriptor
     package var platforms: [PlatformEntry]?
+    /// Whether nodes get the image from each other.
+    package var isShared: Bool?
+    /// Whether the image is a manager's own, and its registry might show a newer one to a caller with a login.
+    package var invitesLogin: Bool?
 
-    enum CodingKeys: String, CodingKey { case descriptor = "Descriptor", platforms = "Platforms" }
+    enum CodingKeys: String, CodingKey {
+        case descriptor = "Descriptor", platforms = "Platforms", isShared = "IsShared", invitesLogin = "InvitesLogin"
+    }
 }
 
 /// The part of `GET /info` that commands decide by.

@@ -64,6 +64,37 @@ ctl service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' ci_app | fin
 [ ! -e "$registry/runner" ] || fail "the login stays on the runner"
 ctl stack rm ci >/dev/null
 
+echo "== a login is sent if the tasks need it"
+deploy() { ctl stack deploy -c "$registry/stack.yml" "$@" auto >"$registry/out" 2>&1; }
+says() { finds -E "$1" "$registry/out" || fail "'$1' is not in: $(cat "$registry/out")"; }
+image_of() { ctl service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' auto_app; }
+# make NODE VERSION
+make() { cluster ctl "$1" image import -c 'ENV PATH=/bin' -c "ENV V=$2" - "$host/team/own:1" <"$CLUSTER_DIR/busybox.tar" >/dev/null; }
+push() { cluster ctl "$1" image push "$host/team/own:1" | grep -o 'sha256:[0-9a-f]\{64\}' | tail -1; }
+runs_version() { ctl service exec auto_app env | finds -x "V=$1"; }
+sed -i 's|team/app:2|team/own:1|' "$registry/stack.yml"
+make 1 pushed
+pushed=$(push 1)
+if DOCKER_CONFIG=$registry/nobody deploy; then fail "a deployment without a login"; fi
+says "service auto_app cannot start.*swarmctl login $host"
+is "the objects of a refused deployment" "" "$(ctl service ls -q -f name=auto)$(ctl network ls -q -f name=auto)"
+deploy --dry-run --with-registry-auth=false || [ $? = 2 ]
+deploy
+says "Sending your login for $host with service auto_app"
+is "the pushed image" "$host/team/own:1@$pushed" "$(image_of)"
+eventually 30 "the private image" runs_version pushed
+
+echo "== a manager's tag counts until it moves in the registry"
+make 1 own
+deploy
+eventually 30 "the manager's image" runs_version own
+make 2 elsewhere
+moved=$(push 2)
+deploy
+if finds Sending "$registry/out"; then fail "a stored login that works was replaced"; fi
+is "the image after a push from elsewhere" "$host/team/own:1@$moved" "$(image_of)"
+ctl stack rm auto >/dev/null
+
 echo "== a credential helper in swarmctl"
 cat >"$registry/docker-credential-test" <<END
 #!/bin/sh

@@ -85,8 +85,7 @@ struct UploadCheck {
         guard let specs, !(specs.externalNetworks + specs.externalSecrets + specs.externalConfigs).isEmpty else {
             return []
         }
-        return StackIntent.missingExternals(specs, try await StackSnapshot.read(specs.namespace, client).state)
-            .map { ["Kind": .string($0.kind.rawValue), "Name": .string($0.name)] }
+        return await StackExternals.report(specs, try await StackSnapshot.read(specs.namespace, client).state, client)
     }
 
     private static func describe(_ diagnostic: Diagnostic) -> JSONValue {

@@ -22,11 +22,13 @@ enum Rehearsal {
     }
 
     /// Prints the report as a command's output, and fails if a write would be refused.
-    static func dryRun(_ steps: [RehearsalRequest.Step], _ invocation: Invocation) async throws {
+    static func dryRun(
+        _ steps: [RehearsalRequest.Step], logins: [String: String] = [:], _ invocation: Invocation
+    ) async throws {
         var report: RehearsalReport = try await Self.report(on: RehearsalRequest(steps), invocation.client)
         // A rehearsal calls no registry or scanner.
         for case .service(let spec) in steps where report.findings(.refusal).isEmpty {
-            let errors: [String] = try await StackImageReview.errors([spec], invocation)
+            let errors: [String] = try await StackImageReview.errors([spec], logins: logins, invocation)
             report.findings += errors.map { RehearsalReport.Finding(.refusal, .write, $0) }
         }
         for line in RehearsalText.lines(of: report) { invocation.console.print(line) }

@@ -20,7 +20,8 @@ enum RollbackImages {
             while true {
                 while underWay < StackDeployment.requestsMax, let services = rest.popFirst() {
                     let names: String = services.map(\.name).joined(separator: ", ")
-                    group.addTask { (names, await report(on: services[0], invocation)) }
+                    let auth: String? = intent.logins[services[0].name]
+                    group.addTask { (names, await report(on: services[0], auth: auth, invocation)) }
                     underWay += 1
                 }
                 guard let (names, report) = await group.next() else { break }
@@ -37,9 +38,9 @@ enum RollbackImages {
         throw CommandFailure(lines.joined(separator: "\n"))
     }
 
-    private static func report(on spec: ServiceSpec, _ invocation: Invocation) async -> ImageAvailabilityReport {
-        let image: String = spec.taskTemplate.containerSpec?.image ?? ""
-        let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+    private static func report(
+        on spec: ServiceSpec, auth: String?, _ invocation: Invocation
+    ) async -> ImageAvailabilityReport {
         do throws(SwarmError) {
             let answer: JSONValue = try JSONValue(
                 parsing: await invocation.client.post(

@@ -371,10 +371,8 @@ struct StackDeployment {
         let isReplaced = intent.plan.changes.contains {
             $0.kind == .service && $0.name == name && $0.action == .replace
         }
-        let image = spec.taskTemplate.containerSpec?.image ?? ""
-        let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
         return StackRequest(
-            key: key, spec: spec, old: old, isReplaced: isReplaced, auth: auth, client: client,
+            key: key, spec: spec, old: old, isReplaced: isReplaced, auth: intent.logins[name], client: client,
             console: invocation.console, skipsCanary: intent.skipsCanaries,
             consent: StackPreflight.consent(for: intent, invocation),
             sources: intent.specs.services.first { $0.spec.name == name }?.protectionSources ?? [:])

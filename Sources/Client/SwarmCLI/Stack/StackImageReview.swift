@@ -5,7 +5,9 @@ import SwarmModel
 /// Checks a deployment's images against the image policies, before anything is changed.
 enum StackImageReview {
     /// Returns the refusals.
-    static func errors(_ services: [ServiceSpec], _ invocation: Invocation) async throws -> [String] {
+    static func errors(
+        _ services: [ServiceSpec], logins: [String: String], _ invocation: Invocation
+    ) async throws -> [String] {
         let client = invocation.client
         // Docker Engine lacks the route. The leader decides in any case.
         guard !services.isEmpty, let policies: [ImagePolicyListing] = try? await client.get("/swarmd/image-policies"),
@@ -13,8 +15,8 @@ enum StackImageReview {
         else { return [] }
         var errors: [String] = []
         for spec in services {
-            guard let image = spec.taskTemplate.containerSpec?.image else { continue }
-            let auth = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+            guard spec.taskTemplate.containerSpec?.image != nil else { continue }
+            let auth: String? = logins[spec.name]
             do throws(SwarmError) {
                 try await client.post(
                     "/swarmd/image-review", body: spec, headers: auth.map { [("X-Registry-Auth", $0)] } ?? [])

@@ -7,17 +7,26 @@ import SwarmModel
 enum StackImages {
     private static let maximumConcurrentLookups: Int = 8
 
-    static func pin(_ specs: inout StackSpecs, over state: StackState, _ invocation: Invocation) async throws {
+    private typealias Outcome = (lookup: TagLookup, need: ServiceLogin.Need)
+
+    /// Returns what is known of each service's need for a login, by its name.
+    static func pin(
+        _ specs: inout StackSpecs, over state: StackState, _ invocation: Invocation
+    ) async throws -> [String: ServiceLogin.Need] {
         let when: String = invocation.flag("resolve-image") ?? "always"
         let old: [String: ServiceSpec] = Dictionary(state.services.map { ($0.spec.name, $0.spec) }) { first, _ in
             first
         }
         var wanted: Set<String> = []
+        var needs: [String: ServiceLogin.Need] = [:]
         var users: [String: [TaskSpec?]] = [:]
         for index in specs.services.indices {
             ImagePinning.complete(&specs.services[index].spec.taskTemplate)
             let spec: ServiceSpec = specs.services[index].spec
             guard let image = spec.taskTemplate.containerSpec?.image, ImageReference(image)?.digest == nil else {
+                // A digest that the file does not have is that of a build, which nodes share.
+                let isWritten: Bool = spec.labels?[StackLabel.image].flatMap { ImageReference($0)?.digest } != nil
+                if isWritten, when != "never" { needs[spec.name] = .possible }
                 continue
             }
             // The registry lists no platforms for a digest that is known.
@@ -27,11 +36,14 @@ enum StackImages {
             let isChanged: Bool = old[spec.name].map { $0.labels?[StackLabel.image] != label } ?? true
             if when == "always" || when == "changed" && isChanged { wanted.insert(image) }
         }
-        let lookups: [String: TagLookup] = try await lookUp(users.filter { wanted.contains($0.key) }, invocation)
+        let lookups: [String: Outcome] = try await lookUp(users.filter { wanted.contains($0.key) }, invocation)
         var failures: [LookupWarning] = []
         for index in specs.services.indices {
             let spec: ServiceSpec = specs.services[index].spec
-            guard let image = spec.taskTemplate.containerSpec?.image, let lookup = lookups[image] else { continue }
+            guard let image = spec.taskTemplate.containerSpec?.image, let (lookup, need) = lookups[image] else {
+                continue
+            }
+            needs[spec.name] = need
             let deployed: ServiceSpec? = old[spec.name]
             // What the file says of platforms is not for the registry to change.
             lookup.pin(&specs.services[index].spec.taskTemplate, over: deployed?.taskTemplate, keepsPlatforms: true)
@@ -45,21 +57,22 @@ enum StackImages {
         let lines: [String] = LookupWarning.lines(
             failures, isQuiet: invocation.isOn("quiet"), isHosted: invocation.hosted != nil)
         for line in lines { invocation.console.complain(line) }
+        return needs
     }
 
     private static func lookUp(
         _ users: [String: [TaskSpec?]], _ invocation: Invocation
-    ) async throws -> [String: TagLookup] {
-        try await withThrowingTaskGroup(of: (String, TagLookup).self) { group in
-            var lookups: [String: TagLookup] = [:]
+    ) async throws -> [String: Outcome] {
+        let mode: ServiceLogin.Mode = ServiceLogin.Mode(invocation.flags)
+        return try await withThrowingTaskGroup(of: (String, Outcome).self) { group in
+            var lookups: [String: Outcome] = [:]
             for (index, image) in users.keys.sorted().enumerated() {
                 if index >= maximumConcurrentLookups, let (done, lookup) = try await group.next() {
                     lookups[done] = lookup
                 }
                 group.addTask {
-                    let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
                     let deployed: [TaskSpec?] = users[image] ?? []
-                    return (image, try await TagLookup.run(image, over: deployed, auth: auth, invocation.client))
+                    return (image, try await TagLookup.run(image, over: deployed, mode, invocation.client))
                 }
             }
             for try await (image, lookup) in group { lookups[image] = lookup }

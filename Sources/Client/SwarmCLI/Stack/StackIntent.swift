@@ -20,6 +20,8 @@ struct StackIntent {
     var rehearsal: Rehearsal?
     /// What the relative mounts become.
     var projectMounts: [MountPlacement.Choice] = []
+    /// The registry logins to send, by the services' names.
+    var logins: [String: String] = [:]
 
     static let flags: [Flag] = [
         Flag(
@@ -51,14 +53,16 @@ struct StackIntent {
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)
-        try await StackImages.pin(&resolved, over: snapshot.state, invocation)
+        try await StackExternals.check(resolved, snapshot.state, invocation.client)
+        let needs = try await StackImages.pin(&resolved, over: snapshot.state, invocation)
         try await StackRenames.mark(&resolved, over: snapshot.state, invocation)
         keepProtections(in: &resolved, over: snapshot, isRevision: false, invocation)
-        var intent = try make(
+        var intent = make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
         intent.projectMounts = choices
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
+        intent.logins = try await StackLogins.choose(for: intent, needs: needs, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try StackPreflight.requireSurvival(of: source.restricted, in: intent.rehearsal, invocation)
         return intent
@@ -75,8 +79,7 @@ struct StackIntent {
 
     static func make(
         _ specs: StackSpecs, _ snapshot: StackSnapshot, prune: StackPlan.Prune, origin: String
-    ) throws -> StackIntent {
-        try checkExternals(specs, snapshot.state)
+    ) -> StackIntent {
         let needs = StackNeeds(services: [], tasks: [], revisions: snapshot.revisions.map(\.revision))
         let plan = StackPlan(specs, over: snapshot.state, prune: prune, needs: needs)
         return StackIntent(specs: specs, snapshot: snapshot, plan: plan, origin: origin)
@@ -87,26 +90,6 @@ struct StackIntent {
         throw CommandFailure(
             "this node is not a swarm manager. Use \"swarmctl swarm init\" or \"swarmctl swarm join\" to connect this "
                 + "node to swarm and try again")
-    }
-
-    /// Everything that must be there already and is not, at once.
-    private static func checkExternals(_ specs: StackSpecs, _ state: StackState) throws {
-        let complaints: [String] = missingExternals(specs, state).map { kind, name in
-            guard kind == .network else { return "\(kind.rawValue) not found: \(name)" }
-            return "network \"\(name)\" is declared as external, but could not be found. "
-                + "You need to create a swarm-scoped network before the stack is deployed"
-        }
-        guard complaints.isEmpty else { throw CommandFailure(complaints.joined(separator: "\n")) }
-    }
-
-    static func missingExternals(_ specs: StackSpecs, _ state: StackState) -> [(kind: StackPlan.Kind, name: String)] {
-        let predefined = ["host", "bridge", "none", "default"]
-        let kinds: [(StackPlan.Kind, [String], Set<String>)] = [
-            (.network, specs.externalNetworks, Set(state.networks.map(\.spec.name) + predefined)),
-            (.secret, specs.externalSecrets, Set(state.secrets.map(\.spec.name))),
-            (.config, specs.externalConfigs, Set(state.configs.map(\.spec.name))),
-        ]
-        return kinds.flatMap { kind, wanted, known in wanted.filter { !known.contains($0) }.map { (kind, $0) } }
     }
 
     func json(with report: MountReport, _ invocation: Invocation) throws -> JSONValue {

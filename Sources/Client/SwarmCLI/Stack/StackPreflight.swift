@@ -66,7 +66,7 @@ enum StackPreflight {
                 + "Nothing was changed. Remove the cause above or the key, or accept that with --apply-all-keys.")
     }
 
-    private static func isPlan(_ invocation: Invocation) -> Bool {
+    static func isPlan(_ invocation: Invocation) -> Bool {
         invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
     }
 
@@ -115,7 +115,7 @@ enum StackPreflight {
         errors += try await StackJobReview.errors(intent, invocation.client)
         if errors.isEmpty {
             errors = try await StackImageReview.errors(
-                DeploymentReview(intent.specs, intent.plan).services ?? [], invocation)
+                DeploymentReview(intent.specs, intent.plan).services ?? [], logins: intent.logins, invocation)
         }
         let logWarnings = intent.specs.services.compactMap { logWarning(for: $0.spec) }
         guard !errors.isEmpty || !logWarnings.isEmpty else { return admission.warnings }

@@ -82,8 +82,9 @@ export class Check {
       notice(Severity === "error" ? "bad" : "warn", h("p.lines", Text), Line > 0 && this.#draft.files.get(File)
         && button(`Go to line ${Line}`, { small: true, onclick: () => goTo(File, Line, Column) }));
     const prefix = session.caller?.Stacks ? `${this.#draft.name}_` : "";
-    const missing = (/** @type {any} */ { Kind, Name }) =>
+    const missing = (/** @type {any} */ { Kind, Name, Remedy }) =>
       notice("warn", h("p", `The ${Kind} `, h("strong", Name), " does not exist, or you cannot see it.",
+        Remedy && ` ${Remedy.replaceAll("`", "")}`,
         Kind === "network" && Name === "edge" ? [" An admin creates it with ", h("code", "swarmctl edge enable"), "."]
         : !Name.startsWith(prefix) && ` Your own must begin with ${prefix}, so rename it in a variable or the file.`),
         Kind !== "network" && Name.startsWith(prefix) && button(`Create ${Kind}`, {

@@ -77,7 +77,7 @@ keeps 'pull rate limit'
 ctl service update -dq --with-registry-auth --image $image limits_app 2>"$work/out" >/dev/null
 keeps 'pull rate limit'
 costs 3 "three refusals"
-ctl stack deploy -q -c "$work/stack.yml" limits 2>"$work/out"
+ctl stack deploy -q --with-registry-auth=false -c "$work/stack.yml" limits 2>"$work/out"
 keeps 'access denied'
 plan=$(jq -n --rawfile file "$work/stack.yml" '{Files: {"stack.yml": ($file | @base64)}}' |
   api 1 /swarmd/stacks/limits/plan --json @- | jq -r .ID)
@@ -102,7 +102,7 @@ on_third=(--restart-delay 1s --constraint node.hostname==node3)
 echo "services: {a: {image: '$host/app:typo'}, b: {image: '$host/none:1'}, c: {image: '$host/app:typo'}}" >"$work/typo.yml"
 ctl stack deploy --dry-run -q --with-registry-auth -c "$work/typo.yml" typo 2>"$work/out" >/dev/null || [ $? = 2 ]
 says "pull images $host/app:typo, $host/none:1, because the registry has no such tag"
-ctl stack deploy --dry-run -c "$work/typo.yml" typo 2>"$work/out" >/dev/null || [ $? = 2 ]
+ctl stack deploy --dry-run --with-registry-auth=false -c "$work/typo.yml" typo 2>"$work/out" >/dev/null || [ $? = 2 ]
 says "because the registry needs a login"
 create missing --with-registry-auth "${on_third[@]}" $host/app:typo sleep 999
 eventually 30 "the missing tag" explains missing 'registry does not have it'

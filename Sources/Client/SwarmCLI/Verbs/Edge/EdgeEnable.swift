@@ -178,10 +178,12 @@ struct EdgeEnable {
         if let proxies { EdgeSpec.trust(proxies, in: &spec) }
         if let constraints { spec.taskTemplate.placement?.constraints = constraints.isEmpty ? nil : constraints }
         let image: String = spec.taskTemplate.containerSpec?.image ?? ""
-        let auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
+        var auth: String? = invocation.isOn("with-registry-auth") ? RegistryLogin.header(for: image) : nil
         var warnings: [String] = EdgeSpec.warnings(about: spec)
         if existing == nil || invocation.flags.isSet("image"), !invocation.isOn("no-resolve-image") {
-            warnings += try await ImagePinning.pin(&spec.taskTemplate, auth, invocation).map { [$0] } ?? []
+            let pinned = try await ImagePinning.pin(&spec, invocation)
+            auth = pinned.auth
+            if let warning = pinned.warning { warnings.append(warning) }
         }
         if let existing {
             guard spec != existing.spec || auth != nil else { return }

@@ -1,4 +1,5 @@
 import APITypes
+import Compose
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -16,15 +17,15 @@ extension ServiceVerbs {
             fileEntries: try EnvironmentFile.read(flags.list("env-file")))
         // Everything that needs no engine is refused before one is asked.
         creation.references = try ReferenceLookup.unresolved(flags, suffix: "")
-        _ = try creation.spec()
-        creation.references = try await ReferenceLookup.resolve(flags, suffix: "", client)
+        let stack: String? = try creation.spec().labels?[StackLabel.namespace]
+        creation.references = try await ReferenceLookup.resolve(flags, suffix: "", stack: stack, client)
         var spec = try creation.spec()
         StrayLabels.warn(invocation, suffix: "")
         let image = invocation.arguments.first
-        let auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
+        var auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
         var doubt: String?
         if !flags.isOn("no-resolve-image"), !spec.isExternal {
-            doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation)
+            (auth, doubt) = try await ImagePinning.pin(&spec, invocation)
         } else {
             ImagePinning.complete(&spec.taskTemplate)
         }
@@ -64,7 +65,8 @@ extension ServiceVerbs {
                 service, invocation, query: ["registryAuthFrom": "spec", "rollback": "previous"])
         } else {
             var change = ServiceChange(flags: flags, environment: invocation.environment)
-            change.references = try await ReferenceLookup.resolve(flags, suffix: "-add", client)
+            change.references = try await ReferenceLookup.resolve(
+                flags, suffix: "-add", stack: service.spec.labels?[StackLabel.namespace], client)
             var spec = try change.apply(to: service.spec)
             StrayLabels.warn(invocation, suffix: "-add")
             for line in await EditWarnings.lines(change, from: service.spec, to: spec, client) {
@@ -81,12 +83,14 @@ extension ServiceVerbs {
                 if flags.isOn("no-resolve-image") {
                     ImagePinning.complete(&spec.taskTemplate)
                 } else {
-                    doubt = try await ImagePinning.pin(&spec.taskTemplate, auth, invocation, over: service.spec)
+                    (auth, doubt) = try await ImagePinning.pin(&spec, invocation, over: service.spec)
+                    if auth != nil { query = [:] }
                 }
             }
             if flags.isOn("dry-run") {
                 if let doubt { invocation.console.complain(doubt) }
-                return try await Rehearsal.dryRun([.service(spec: spec)], invocation)
+                let logins: [String: String] = auth.map { [spec.name: $0] } ?? [:]
+                return try await Rehearsal.dryRun([.service(spec: spec)], logins: logins, invocation)
             }
             try await DataPreflight.run([(service.spec, spec)], invocation)
             query = DataPreflight.query(invocation, for: spec, after: service.spec, adding: query)
@@ -111,8 +115,9 @@ enum ReferenceLookup {
         return table
     }
 
+    /// `stack` is that of the service.
     static func resolve(
-        _ flags: ParsedFlags, suffix: String, _ client: EngineClient
+        _ flags: ParsedFlags, suffix: String, stack: String? = nil, _ client: EngineClient
     ) async throws(SwarmError) -> ReferenceTable {
         var table = ReferenceTable()
         var names: [String] = []
@@ -120,7 +125,12 @@ enum ReferenceLookup {
             names.append(try NetworkOption.parse(text).target ?? "")
         }
         names += flags.list("network-rm")
-        for name in names { table.networks[name] = try await client.network(name, scope: "swarm").id }
+        for name in names {
+            do { table.networks[name] = try await client.network(name, scope: "swarm").id } catch {
+                if error.code == .notFound { try await explain([(.network, name)], stack: stack, client) }
+                throw error
+            }
+        }
         let secrets = try sources(flags, "secret" + suffix)
         if !secrets.isEmpty {
             for secret in try await client.secrets(filters: secrets.map { (key: "name", value: $0) }) {
@@ -133,47 +143,22 @@ enum ReferenceLookup {
                 table.configs[config.spec.name] = config.id
             }
         }
+        let missing: [(StackPlan.Kind, String)] =
+            secrets.filter { table.secrets[$0] == nil }.map { (.secret, $0) }
+            + configs.filter { table.configs[$0] == nil }.map { (.config, $0) }
+        try await explain(missing, stack: stack, client)
         return table
+    }
+
+    /// Throws if the caller's limit may hide these objects. Other callers get Docker's words.
+    private static func explain(
+        _ missing: [(StackPlan.Kind, String)], stack: String?, _ client: EngineClient
+    ) async throws(SwarmError) {
+        guard !missing.isEmpty, let limit = await StackLimit.of(client) else { return }
+        throw SwarmError(.notFound, missing.map { limit.explanation(of: $0, $1, for: stack) }.joined(separator: "\n"))
     }
 
     private static func sources(_ flags: ParsedFlags, _ name: String) throws(SwarmError) -> [String] {
         try flags.list(name).map { text throws(SwarmError) in try FileReferenceOption.parse(text).source }
-    }
-}
-
-/// Records which image a tag means now, so that every node runs the same.
-enum ImagePinning {
-    /// Adds the tag that is meant where none is written.
-    static func complete(_ task: inout TaskSpec) {
-        guard let image = task.containerSpec?.image, let reference = ImageReference(image) else { return }
-        task.containerSpec?.image = reference.familiar
-    }
-
-    /// - Parameter deployed: the service that is being updated.
-    /// - Returns: a warning for when the image could not be looked up, which only matters once the service is made.
-    static func pin(
-        _ task: inout TaskSpec, _ auth: String?, _ invocation: Invocation, over deployed: ServiceSpec? = nil
-    ) async throws -> String? {
-        complete(&task)
-        guard let image = task.containerSpec?.image, let reference = ImageReference(image),
-            reference.digest == nil
-        else {
-            return nil
-        }
-        let old = deployed?.taskTemplate
-        let lookup = try await TagLookup.run(image, over: [old], auth: auth, invocation.client)
-        lookup.pin(&task, over: old, keepsPlatforms: false)
-        guard case .failed(let error) = lookup else { return nil }
-        // The nodes would be refused too, after the old tasks have stopped. After other failures they may succeed, for
-        // example with the service's stored login.
-        if error.refusal == .limit || error.refusal == .loginRefused && auth != nil, let old,
-            old.digest(pinning: image) != nil
-        {
-            task.containerSpec?.image = old.containerSpec?.image
-            task.placement?.platforms = old.placement?.platforms
-        }
-        let warning = LookupWarning(image: image, error: error, service: deployed?.name ?? "", deployed: old, new: task)
-        let lines = LookupWarning.lines([warning], isQuiet: invocation.isOn("quiet"))
-        return lines.isEmpty ? nil : lines.joined(separator: "\n")
     }
 }

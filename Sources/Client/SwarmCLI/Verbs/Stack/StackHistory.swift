@@ -107,12 +107,14 @@ extension StackVerbs {
         var specs = try await withStandingPolicy(revision.specs, snapshot, invocation.client)
         specs.keepProjectVolumes(of: snapshot.state)
         StackIntent.keepProtections(in: &specs, over: snapshot, isRevision: true, invocation)
-        var intent = try StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
+        try await StackExternals.check(specs, snapshot.state, invocation.client)
+        var intent = StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.
         intent.plan.changes.removeAll { $0.action == .remove && ($0.kind == .secret || $0.kind == .config) }
         intent.skipsCanaries = true
         intent.source = record.source.map { SecretSpec(name: $0) }
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
+        intent.logins = try await StackLogins.choose(for: intent, needs: nil, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try await RollbackImages.check(intent, revision: wanted, invocation)
         return intent
