@@ -22,7 +22,7 @@ extension EngineRoutes {
         router.on(.POST, "/services/create", access: .deployer, stacks: .filtered, mayBlock: false) { request in
             let spec = try await request.decode(ServiceSpec.self)
             let auth = request.head.headers.first(name: "x-registry-auth")
-            try await refuseLocalNetworks(of: spec)
+            try await checkNetworks(of: spec, replacing: nil, for: request)
             guard
                 case .created(let id, let warnings) = try await node.submit(
                     .createService(spec, registryAuth: auth), for: request)
@@ -45,9 +45,18 @@ extension EngineRoutes {
         }
     }
 
+    private func checkNetworks(
+        of spec: ServiceSpec, replacing old: ServiceSpec?, for request: Request
+    ) async throws(SwarmError) {
+        if request.principal.isLimited, !spec.networkTargets.isEmpty {
+            try await visible(to: request).requireNetworks(of: spec, replacing: old)
+        }
+        try await refuseLocalNetworks(of: spec)
+    }
+
     /// Managers know nothing of the networks that only this node has.
     private func refuseLocalNetworks(of spec: ServiceSpec) async throws(SwarmError) {
-        let targets = ((spec.taskTemplate.networks ?? []) + (spec.networks ?? [])).compactMap(\.target)
+        let targets = spec.networkTargets
         guard !targets.isEmpty else { return }
         let (local, shared) = (await node.localNetworks(), await current().networks)
         for target in targets where PredefinedNetwork.name(target) == nil {
@@ -102,7 +111,7 @@ extension EngineRoutes {
             throw SwarmError(.unknown, "unsupported registryAuthFrom value")
         }
         let spec = try await request.decode(ServiceSpec.self)
-        try await refuseLocalNetworks(of: spec)
+        try await checkNetworks(of: spec, replacing: service.spec, for: request)
         let response = try await node.submit(
             .updateService(id: service.id, version: version, spec, options), for: request)
         let updated = spec.options.canarySteps.isEmpty ? nil : await current().services[service.id]

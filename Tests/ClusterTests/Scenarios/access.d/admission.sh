@@ -34,6 +34,25 @@ refused '\[host-network\]' as "$team" cluster docker 2 service create "${idle[@]
 refused '\[label\]' as "$team" ctl service create "${idle[@]}" --label com.docker.stack.namespace=other \
   --name other_web busybox
 
+# A hidden object and an absent one get the same words, with the remedy.
+write_stack 'networks: [admission-proxy]'
+refused 'limited to stack team.*--share network:admission-proxy team' as "$team" ctl "${deploy[@]}"
+answers() {
+  local flag
+  for flag in --secret --config --network; do
+    as "$team" ctl service create "${idle[@]}" --label $label --name team_hidden $flag team_hidden busybox 2>&1 || true
+  done
+  api 1 /services/create -H "Authorization: Bearer $team" --json '{"Name": "team_hidden",
+    "Labels": {"com.docker.stack.namespace": "team"},
+    "TaskTemplate": {"ContainerSpec": {"Image": "busybox"}, "Networks": [{"Target": "team_hidden"}]}}'
+}
+absent=$(answers)
+is "the remedies" 4 "$(grep -c 'policy set --share [a-z]*:team_hidden team' <<<"$absent")"
+for kind in secret config; do ctl $kind create team_hidden - <<<example >/dev/null; done
+ctl network create -d overlay team_hidden >/dev/null
+is "the words for hidden objects" "$absent" "$(answers)"
+for kind in secret config network; do ctl $kind rm team_hidden >/dev/null; done
+
 # A shared network, a quota, and the level restricted.
 cluster ctl 2 policy set --level restricted --memory 80M --share network:admission-proxy team >/dev/null
 refused 'unknown level "basline"' ctl policy set --level basline team
