@@ -104,6 +104,10 @@ struct YAMLSource {
         }.joined(separator: "\n")
     }
 
+    private static func endsWithTag(_ line: String, before column: Int) -> Bool {
+        line.unicodeScalars.prefix(column - 1).split(separator: " ").last?.first == "!"
+    }
+
     /// Adds the remedy to libyaml's complaint. It names the characters that a person cannot see.
     func syntaxProblem(_ complaint: String, at position: Position) -> YAMLProblem {
         let lines = bytes.split(separator: 0x0a, maxSplits: position.line, omittingEmptySubsequences: false)
@@ -122,6 +126,8 @@ struct YAMLSource {
                 "line \(number) has a no-break space (U+00A0): replace it with a space"
             } else if found == "\t" {
                 "a tab cannot indent: replace it with spaces"
+            } else if Self.isOne(found, of: "}]"), Self.endsWithTag(line, before: place.column) {
+                "a tag needs a space or a value after it, as in !reset null"
             } else if found == "\\" {
                 "double the backslash, or use single quotes"
             } else {
