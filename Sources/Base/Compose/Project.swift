@@ -28,6 +28,7 @@ package struct Project: Sendable {
     var directory: String = "/"
     /// The path of the first stack file. It is nil for the standard input.
     var mainFile: String?
+    package var composeRules = ComposeRules()
 
     /// What the specification calls the stack's name among a file's variables.
     package static let nameVariable = "COMPOSE_PROJECT_NAME"

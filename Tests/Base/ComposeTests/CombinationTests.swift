@@ -233,16 +233,11 @@ import Testing
         #expect(project.document["include"] == nil)
     }
 
-    @Test func `include in circles, of conflicts, and of the outside is refused`() {
+    @Test func `include in circles and of the outside is refused`() {
         #expect(
             errors("include: [a.yml]", files: ["/p/a.yml": "include: [b.yml]", "/p/b.yml": "include: [stack.yml]"])
                 == [
                     "b.yml:1:11: include.0: /p/stack.yml includes itself, through 3 files"
-                ])
-        #expect(
-            errors("include: [a.yml]\nservices: {s: {image: x}}", files: ["/p/a.yml": "services: {s: {image: y}}"])
-                == [
-                    "stack.yml:2:15: services.s: conflicts with what include.0 brings from a.yml:1:12"
                 ])
         #expect(
             errors("include: [/etc/passwd]") == [

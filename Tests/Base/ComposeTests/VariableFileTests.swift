@@ -66,7 +66,7 @@ import Testing
         let returns = try load(text, files: ["/p/a.env": "A=1\rB=2\r"])
         #expect(environment(returns) == ["A=1", "B=2"] && returns.warnings.count == 1)
         let latin1: [UInt8] = "# é\nW=pa$word\n".unicodeScalars.map { UInt8($0.value) }
-        let file = VariableFile(latin1, path: "f", format: .raw, dialect: .specification, variables: [:])
+        let file = VariableFile(latin1, path: "f", format: .raw, dialect: .specification, scope: .init(project: [:]))
         #expect(file.entries.map(\.value) == ["pa$word"] && file.diagnostics.isEmpty)
         let refused = errors(text, files: ["/p/a.env": "A=1\nmy hush hush\n"])
         #expect(refused == ["/p/a.env:2:1: NAME=VALUE is expected"])

@@ -113,6 +113,14 @@ import Testing
         #expect(throws: SwarmError.self) { try disk.read("/dev/zero", atMost: 5) }
     }
 
+    @Test func `each --env-file is read in place of .env`() async throws {
+        let folder = try Folder([
+            "a.yml": "services: {a: {image: 'x:$A$B$C'}}", ".env": "C=dot", "one,two": "A=1\nB=1", "live": "B=2",
+        ])
+        let flags = ["one,two", "live"].flatMap { ["--env-file", "\(folder.path)/\($0)"] }
+        #expect(try await run(["stack", "config", "-c", "\(folder.path)/a.yml"] + flags).output.contains("x:12\n"))
+    }
+
     @Test func `a link that leads out of the project is no way around its bounds`() async throws {
         let outside = try Folder(["b.yml": "services: {b: {image: x}}"])
         let folder = try Folder(["a.yml": "include: [link/b.yml]\nservices: {a: {image: x}}"])

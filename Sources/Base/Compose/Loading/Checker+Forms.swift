@@ -50,7 +50,7 @@ extension Checker {
             }
         }
         if value.list != nil {
-            for item in list(value, .string, isUnique: isDocker, path)?.list ?? [] {
+            for item in list(value, .string, isUnique: isDocker, path)?.list ?? [] where item.directive != .reset {
                 let parts = (item.string ?? "").split(
                     separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 let text = parts.count == 2 ? String(parts[1]) : nil
@@ -94,7 +94,9 @@ extension Checker {
             guard let item = entry.value.isNull ? entry.value : check(entry.value, .anything, place) else {
                 continue
             }
-            if item.isNull && (allowsNull || !isDocker) {
+            if item.directive == .reset && !isDocker {
+                entry.value = item
+            } else if item.isNull && (allowsNull || !isDocker) {
                 entry.value = make("", item)
             } else if let text = item.text, !(isDocker && item.bool != nil) {
                 warnOfSpelling(item, place)
@@ -131,6 +133,10 @@ extension Checker {
         } else if let entries = value.entries {
             for entry in entries.sorted(by: { $0.key < $1.key }) {
                 let place = path.key(entry.key)
+                if !isDocker, let directive = entry.value.directive {
+                    result.append(Value(.string(entry.key + ":"), at: entry.keyPosition, directive: .reset))
+                    if directive == .reset { continue }
+                }
                 let items = isDocker ? [entry.value] : entry.value.list ?? [entry.value]
                 for item in items {
                     if item.isNull { warn(.hostWithoutAddress, item, place, "has no address and is ignored") }
@@ -194,10 +200,8 @@ extension Checker {
         if text.isEmpty { return nil }
         guard let range = PortNotation.range(text[...]), text.contains("-") else { return integer(value, path) }
         if range.count == 1 { return Value(.integer(Int128(range.lowerBound)), at: value.position) }
-        refuse(
-            value, path,
-            "a port of a service is published as one port, not as any of a range; 8000-8002:80-82 publishes several")
-        return nil
+        // A later file may replace the range, so it is refused only after the merge.
+        return value
     }
 
     private mutating func notation(_ text: String, _ item: Value, _ path: Path) -> PortNotation? {

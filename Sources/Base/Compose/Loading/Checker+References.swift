@@ -85,7 +85,9 @@ extension Checker {
         for var entry in entries {
             let place = path.key(entry.key)
             let isLong = entry.value.entries != nil
-            let shape: Shape = isLong ? .object(FormShapes.ulimit) : .integer(isCast: true)
+            // Another file may give the other half.
+            let long: ObjectShape = isDocker ? FormShapes.ulimit : ObjectShape(FormShapes.ulimit.rows)
+            let shape: Shape = isLong ? .object(long) : .integer(isCast: true)
             guard let limit = check(entry.value, shape, place) else { continue }
             entry.value = limit
             result.append(entry)
@@ -103,8 +105,7 @@ extension Checker {
     /// The context of a build in an included or extended file starts at that file's directory.
     mutating func build(_ value: Value, _ path: Path) -> Value? {
         guard var build = buildKeys(value, path) else { return nil }
-        let context = build["context"]?.string ?? "."
-        if directory != projectDirectory, !GitSource.isRemote(context) {
+        if let context = build["context"]?.string, directory != projectDirectory, !GitSource.isRemote(context) {
             build["context"] = Value(.string(resolve(context)), at: value.position)
         }
         return build

@@ -61,7 +61,7 @@ struct Checker {
 
     private static func meansNull(_ shape: Shape) -> Bool {
         switch shape {
-        case .anything, .orNull: true
+        case .anything, .orNull, .words: true
         default: false
         }
     }
@@ -86,7 +86,8 @@ struct Checker {
         case .strings: return strings(value, path)
         case .map(let inner, let rule): return map(value, inner, rule, path)
         case .object(let object): return self.object(value, object, path)
-        case .words: return words(value, path)
+        // A null takes back the command of an earlier file.
+        case .words: return value.isNull && !isDocker ? value : words(value, path)
         case .test: return test(value, path)
         case .keyValues(let nullIsKept): return keyValues(value, nullIsKept: nullIsKept, path)
         case .options(let allowsNull): return options(value, allowsNull: allowsNull, path)

@@ -10,6 +10,8 @@ enum EnvironmentFile {
         var message: String
         /// The line has bytes that are not text.
         var isDamage = false
+        /// The line is well formed, but a variable that it requires has no value.
+        var lacksVariable = false
         /// What it is as a warning.
         var kind = WarningKind.skippedVariableLine
     }
@@ -22,6 +24,8 @@ enum EnvironmentFile {
         var warnings: [Problem] = []
         /// Variables that the values were made from.
         var used: Set<String> = []
+        /// Variables that the values refer to, whether or not they are set.
+        var asked: Set<String> = []
     }
 
     /// `NAME=value` lines without quotes or variables; `NAME` alone is looked up by the caller.
@@ -49,7 +53,11 @@ enum EnvironmentFile {
     /// The grammar of `.env`: `export`, comments, quotes over several lines, escapes, and variables of the
     /// environment and of lines above.
     static func dotenv(_ bytes: [UInt8], variables: [String: String], budget: StackBudget = StackBudget()) -> Reading {
-        var reader = DotenvReader(UserText(bytes, name: ""), variables: variables, budget: budget)
+        dotenv(bytes, scope: VariableScope(project: variables), budget: budget)
+    }
+
+    static func dotenv(_ bytes: [UInt8], scope: VariableScope, budget: StackBudget) -> Reading {
+        var reader = DotenvReader(UserText(bytes, name: ""), scope: scope, budget: budget)
         return reader.read()
     }
 }
@@ -60,6 +68,7 @@ private struct DotenvReader {
     private let file: UserText
     /// Holds the variables that a value may refer to.
     private var interpolation: Interpolation
+    private let service: [String: String]
     private let budget: StackBudget
     private var reading = EnvironmentFile.Reading()
     /// Quote characters that do not occur in the rest of the file.
@@ -67,9 +76,11 @@ private struct DotenvReader {
     private var index = 0
     private var line = 1
 
-    init(_ file: UserText, variables: [String: String], budget: StackBudget) {
-        (self.file, text) = (file, Array(file.text.unicodeScalars))
-        (interpolation, self.budget) = (Interpolation(.specification, variables, budget: budget), budget)
+    init(_ file: UserText, scope: VariableScope, budget: StackBudget) {
+        (self.file, text, service) = (file, Array(file.text.unicodeScalars), scope.service)
+        (interpolation, self.budget) = (Interpolation(.specification, scope.project, budget: budget), budget)
+        interpolation.defaults = scope.earlier
+        interpolation.fallbacks = scope.service
     }
 
     private var here: UnicodeScalar? { index < text.count ? text[index] : nil }
@@ -94,6 +105,7 @@ private struct DotenvReader {
             skipLine()
             advance()
         }
+        reading.asked = Set(interpolation.asked.keys)
         return reading
     }
 
@@ -113,7 +125,7 @@ private struct DotenvReader {
         advance()
         let value = try value(of: name)
         guard !file.isDamaged(value) else { throw problem(UserText.damage) }
-        interpolation.fallbacks[name] = value
+        if service[name] == nil { interpolation.fallbacks[name] = value }
         return (name, value)
     }
 
@@ -203,7 +215,9 @@ private struct DotenvReader {
         do throws(Interpolation.Problem) {
             value = try interpolation.substitute(raw)
         } catch {
-            throw problem("the value of \(name)\(error.isSyntax ? "" : ":") \(error.withoutText)")
+            var found = problem("the value of \(name)\(error.isSyntax ? "" : ":") \(error.withoutText)")
+            found.lacksVariable = !error.isSyntax
+            throw found
         }
         reading.used.formUnion(interpolation.used)
         for unset in interpolation.unset {

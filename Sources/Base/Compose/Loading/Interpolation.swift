@@ -4,6 +4,8 @@ struct Interpolation {
     private let variables: [String: String]
     /// Values for names that `variables` lacks.
     var fallbacks: [String: String] = [:]
+    /// Values for names that `fallbacks` lacks too.
+    var defaults: [String: String] = [:]
     private let budget: StackBudget
     /// Variables that were asked for, have no value and no default; in the order of appearance.
     private(set) var unset: [String] = []
@@ -33,7 +35,7 @@ struct Interpolation {
         (self.dialect, self.variables, self.budget) = (dialect, variables, budget)
     }
 
-    private func lookUp(_ name: String) -> String? { variables[name] ?? fallbacks[name] }
+    private func lookUp(_ name: String) -> String? { variables[name] ?? fallbacks[name] ?? defaults[name] }
 
     mutating func substitute(_ text: String) throws(Problem) -> String {
         // What was found in the text before is no news of this one.

@@ -1,12 +1,15 @@
 import SwarmCore
 
 /// Lays one file's tree over another's; both are in canonical form.
+///
+/// The result keeps the later tree's `!reset` and `!override`. They apply to everything below their file: what it
+/// includes, what it extends, and earlier files.
 struct Merge {
     let dialect: Dialect
 
     /// Two files' trees.
     func files(_ base: Value, _ over: Value) -> Value {
-        guard dialect == .docker else { return object(base, over, TopShape.object) }
+        guard dialect == .docker else { return object(base.withoutDirectives, over, TopShape.object) }
         var result = base
         for entry in over.entries ?? [] {
             switch entry.key {
@@ -48,34 +51,31 @@ struct Merge {
         return result
     }
 
+    /// Two definitions of one name in a section such as `volumes`.
+    func definition(in section: String, _ base: Value, _ over: Value) -> Value {
+        guard case .map(let shape, _)? = TopShape.object[section]?.shape else { return over }
+        return value(base, over, Row(key: "", shape: shape)) ?? base
+    }
+
     // MARK: By shape
 
     private func object(_ base: Value, _ over: Value, _ shape: ObjectShape) -> Value {
         guard base.entries != nil, let entries = over.entries else { return over }
-        var (table, dropped) = (EntryTable(base), Set<String>())
-        for entry in entries {
-            let row = shape[entry.key] ?? Row(key: entry.key, shape: .anything)
-            if dialect == .specification {
-                switch entry.value.directive {
-                case .reset:
-                    dropped.insert(entry.key)
-                    continue
-                case .override:
-                    table.set(entry.key, to: entry.value.withoutDirective)
-                    continue
-                case nil: break
-                }
-            }
-            guard let old = table[entry.key] else {
+        var table = EntryTable(base)
+        for var entry in entries {
+            guard let old = table[entry.key], !replaces(entry.value) else {
                 table.set(entry)
                 continue
             }
-            if let merged = value(old, entry.value, row) { table.set(entry.key, to: merged) }
+            guard let merged = value(old, entry.value, shape[entry.key] ?? Row(key: entry.key, shape: .anything))
+            else { continue }
+            entry.value = merged
+            table.set(entry)
         }
-        var result = base
-        result.content = .map(table.entries.filter { !dropped.contains($0.key) })
-        return result
+        return Value(.map(table.entries), at: base.position, directive: over.directive)
     }
+
+    private func replaces(_ value: Value) -> Bool { dialect == .specification && value.directive != nil }
 
     /// Nil: the old value stands.
     private func value(_ base: Value, _ over: Value, _ row: Row) -> Value? {
@@ -93,17 +93,9 @@ struct Merge {
             return row.key == "driver_opts" && dialect == .docker ? base : keyValues(base, over, isPointer: false)
         case .words: return dialect == .docker && over.isZero(row.shape) ? nil : over
         case .test: return dialect == .docker ? appended(base, over) : over
-        case .ulimits: return keyed(base, over) { $1 }
-        case .list, .strings, .hosts, .expose, .envFiles:
-            return dialect == .docker ? appended(base, over) : withoutRepeats(appended(base, over))
-        case .ports:
-            return dialect == .docker
-                ? appended(base, over) : unique(appended(base, over), byFields: Self.portFields)
-        case .mounts:
-            return dialect == .docker ? appended(base, over) : unique(appended(base, over), byFields: ["target"])
-        case .fileReferences:
-            return dialect == .docker
-                ? appended(base, over) : unique(appended(base, over), byFields: ["target", "source"])
+        case .ulimits: return keyed(base, over) { dialect == .docker ? $1 : object($0, $1, FormShapes.ulimit) }
+        case .list, .strings, .hosts, .expose, .envFiles, .ports, .mounts, .fileReferences:
+            return dialect == .docker ? appended(base, over) : list(base, over, row)
         case .attachments: return keyed(base, over) { attachment($0, $1) }
         case .dependencies: return dependencies(base, over)
         case .build: return object(base, over, FormShapes.build)
@@ -114,29 +106,19 @@ struct Merge {
         }
     }
 
-    private static let portFields = ["host_ip", "target", "published", "protocol"]
-
     private func keyed(_ base: Value, _ over: Value, _ merge: (Value, Value) -> Value) -> Value {
         guard let old = base.entries, let new = over.entries else { return over }
         var entries = old
         var places = Dictionary(old.enumerated().map { ($1.key, $0) }) { first, _ in first }
-        var dropped: Set<String> = []
-        for var entry in new {
-            if dialect == .specification && entry.value.directive == .reset {
-                dropped.insert(entry.key)
-                continue
-            }
-            dropped.remove(entry.key)
-            let isOverride = dialect == .specification && entry.value.directive == .override
-            entry.value = entry.value.withoutDirective
+        for entry in new {
             if let place = places[entry.key] {
-                entries[place].value = isOverride ? entry.value : merge(entries[place].value, entry.value)
+                entries[place].value = replaces(entry.value) ? entry.value : merge(entries[place].value, entry.value)
             } else {
                 places[entry.key] = entries.count
                 entries.append(entry)
             }
         }
-        return Value(.map(entries.filter { !dropped.contains($0.key) }), at: base.position)
+        return Value(.map(entries), at: base.position)
     }
 
     /// - Parameter isPointer: whether an empty later value counts as none.
@@ -167,15 +149,26 @@ struct Merge {
         if base.list != nil && over.list != nil {
             return dialect == .docker ? appended(base, over) : withoutRepeats(appended(base, over))
         }
-        return keyed(Dependencies.mapping(base), Dependencies.mapping(over)) {
-            object($0, $1, FormShapes.dependency)
+        return keyed(longForm(base), longForm(over)) { object($0, $1, FormShapes.dependency) }
+    }
+
+    /// A name in a list is required, whatever an earlier file says of it.
+    private func longForm(_ dependencies: Value) -> Value {
+        guard dependencies.list != nil, var entries = Dependencies.mapping(dependencies).entries else {
+            return dependencies
         }
+        for (index, entry) in entries.enumerated() {
+            entries[index].value["required"] = Value(.bool(true), at: entry.keyPosition)
+        }
+        return Value(.map(entries), at: dependencies.position)
     }
 
     private func anything(_ base: Value, _ over: Value) -> Value {
         if base.entries != nil && over.entries != nil { return keyed(base, over) { anything($0, $1) } }
-        if base.list != nil && over.list != nil { return appended(base, over) }
-        return over
+        guard let old = base.list, let new = over.list else { return over }
+        // A file that is included twice must not run its hooks twice.
+        let known = Set(old.map(\.fingerprint))
+        return Value(.list(old + new.filter { !known.contains($0.fingerprint) }), at: base.position)
     }
 
     // MARK: Lists
@@ -188,23 +181,17 @@ struct Merge {
         Value(.list((list.list ?? []).withoutRepeats(by: \.fingerprint)), at: list.position)
     }
 
-    /// The later of two items with equal fields stands, in the place of the earlier.
-    private func unique(_ list: Value, byFields fields: [String]) -> Value {
-        var items: [Value] = []
-        var places: [String: Int] = [:]
-        for item in list.list ?? [] {
-            // A reference without a target is known by its source.
-            let isReference = fields == ["target", "source"]
-            let chosen = isReference ? [item["target"] == nil ? "source" : "target"] : fields
-            let print = chosen.map { mountPoint(of: item, $0) ?? item[$0]?.fingerprint ?? "" }.joined(separator: "|")
-            if let place = places[print] {
-                items[place] = item
-            } else {
-                places[print] = items.count
-                items.append(item)
-            }
-        }
-        return Value(.list(items), at: list.position)
+    private func list(_ base: Value, _ over: Value, _ row: Row) -> Value {
+        let (old, new) = (base.list ?? [], over.list ?? [])
+        // Only a network's `ipam` has a list of this name.
+        guard row.key != "config" else { return Value(.list(pools(old, new)), at: over.position) }
+        return Value(.list(ListMerge.items(old, new, key: row.key)), at: base.position)
+    }
+
+    /// The later pools replace the earlier ones. One with the same subnet keeps the settings that it does not name.
+    private func pools(_ old: [Value], _ new: [Value]) -> [Value] {
+        let bySubnet = Dictionary(old.map { ($0["subnet"]?.string, $0) }) { first, _ in first }
+        return new.map { pool in bySubnet[pool["subnet"]?.string].map { anything($0, pool) } ?? pool }
     }
 
     /// The normalized path if the field is an absolute `target`, so that `/db/` overrides `/db`.

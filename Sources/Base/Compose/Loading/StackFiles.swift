@@ -40,6 +40,8 @@ package struct StackOptions: Sendable {
     package var home: String
     /// The process's environment.
     package var environment: [String: String]
+    /// The files of variables that are read in place of `.env`; later ones override earlier ones.
+    package var envFiles: [String] = []
     /// Services with a profile run only if one of theirs is here; nil: as `COMPOSE_PROFILES` says.
     package var profiles: Set<String>?
     package var interpolates: Bool

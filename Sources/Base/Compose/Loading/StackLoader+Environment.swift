@@ -1,7 +1,7 @@
 /// The variables and labels that services get from files and from the environment.
 extension StackLoader {
     /// What a file gives, and where the service names it.
-    private typealias FileEntries = (entries: [EnvironmentFile.Entry], position: Position)
+    private typealias FileEntries = (entries: [EnvironmentFile.Entry], literals: [String: String], position: Position)
 
     /// Reads each service's `env_file` and `label_file`, and gives names without a value the environment's.
     mutating func resolveEnvironment(_ tree: inout Value, _ context: FileContext) {
@@ -12,20 +12,59 @@ extension StackLoader {
         }
         for (index, (variables, labels)) in named.enumerated() where !budget.isExhausted {
             if let labels { add(labels, to: &services[index].value) }
+            noteLiterals(of: services[index], in: variables ?? [])
             resolveEnvironment(of: &services[index].value, "services.\(services[index].key)", variables ?? [], context)
         }
         tree["services"]?.content = .map(services)
     }
 
+    /// Gives an included service its own project's variables. Its files are read last, since others may replace them.
+    mutating func bindEnvironment(of service: inout Value.Entry, to context: FileContext) {
+        for file in ["env_file", "label_file"].flatMap({ service.value[$0]?.list ?? [] }) {
+            // The innermost project comes first.
+            if includedContexts[Self.mention(file)] == nil { includedContexts[Self.mention(file)] = context }
+        }
+        resolveEnvironment(of: &service.value, "services.\(service.key)", [], context)
+    }
+
+    private static func mention(_ file: Value) -> String { "\(file.position) \(file.fingerprint)" }
+
     private mutating func read(_ key: String, of service: Value.Entry, _ context: FileContext) -> [FileEntries]? {
-        service.value[key]?.list?.map { (envFile($0, "services.\(service.key).\(key)", context), $0.position) }
+        guard let files = service.value[key]?.list else { return nil }
+        var scope = VariableScope(project: [:])
+        for entry in service.value["environment"]?.entries ?? [] where key == "env_file" {
+            scope.service[entry.key] = entry.value.string
+        }
+        var found: [FileEntries] = []
+        for file in files {
+            for case (let name, let value?) in found.last?.entries ?? [] where !budget.isExhausted {
+                scope.earlier[name] = value
+            }
+            let own: FileContext = includedContexts[Self.mention(file)] ?? context
+            scope.project = own.variables
+            let read: VariableFile? = envFile(file, "services.\(service.key).\(key)", scope, own)
+            found.append((read?.entries ?? [], read?.literals ?? [:], file.position))
+        }
+        return found
+    }
+
+    /// Records the service's variables that would have another value by Docker's grammar.
+    private mutating func noteLiterals(of service: Value.Entry, in files: [FileEntries]) {
+        guard files.contains(where: { !$0.literals.isEmpty }) else { return }
+        var seen = Set((service.value["environment"]?.entries ?? []).map(\.key))
+        for (entries, literals, position) in files.reversed() {
+            for (name, _) in entries where seen.insert(name).inserted {
+                guard let value = literals[name] else { continue }
+                literalValues.append(LiteralValue(service: service.key, name: name, value: value, position: position))
+            }
+        }
     }
 
     private mutating func resolveEnvironment(
         of service: inout Value, _ path: String, _ files: [FileEntries], _ context: FileContext
     ) {
         var merged = EntryTable()
-        for (entries, position) in files {
+        for (entries, _, position) in files {
             for (name, value) in entries {
                 guard let value = value ?? passed(name, at: position, context) else {
                     noteUse(of: [name], context)
@@ -63,42 +102,48 @@ extension StackLoader {
     /// Labels of files stand below those of `labels`.
     private func add(_ files: [FileEntries], to service: inout Value) {
         var labels = EntryTable()
-        for (entries, position) in files {
+        for (entries, _, position) in files {
             for (label, value) in entries { labels.set(label, to: Value(.string(value ?? ""), at: position)) }
         }
         for entry in service["labels"]?.entries ?? [] { labels.set(entry.key, to: entry.value) }
         service["labels"] = Value(.map(labels.entries), at: service.position)
     }
 
-    private mutating func envFile(_ file: Value, _ path: String, _ context: FileContext) -> [EnvironmentFile.Entry] {
-        guard !budget.isExhausted, let name = file.string ?? file["path"]?.string else { return [] }
-        let full = FilePath.resolve(name, from: context.directory, home: options.home)
-        if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return [] }
-        guard let bytes = variableBytes(full, shownAs: name, at: file.position, isDocker ? "" : path) else { return [] }
-        let format: VariableFile.Format =
-            file.entries == nil ? .automatic : file["format"]?.string == "raw" ? .raw : .dotenv
-        // An included service has been resolved already, with the variables of its own project.
-        let use = "\(path) \(file.position) \(full)"
-        if let known = includedVariables[use], known.depth > context.chain.count { return known.entries }
+    private mutating func format(of file: Value) -> VariableFile.Format {
+        guard file.entries == nil else { return file["format"]?.string == "raw" ? .raw : .dotenv }
+        return !isDocker && dockerVerdict.isRefusal() ? .compose : .automatic
+    }
+
+    private mutating func envFile(
+        _ file: Value, _ path: String, _ scope: VariableScope, _ context: FileContext
+    ) -> VariableFile? {
+        guard !budget.isExhausted, let name = file.string ?? file["path"]?.string else { return nil }
+        // The paths that start elsewhere are absolute already.
+        let full = FilePath.resolve(name, from: directory, home: options.home)
+        if file["required"]?.bool == false && (try? files.read(full, atMost: 0)) == nil { return nil }
+        guard let bytes = variableBytes(full, shownAs: name, at: file.position, isDocker ? "" : path) else {
+            return nil
+        }
+        let format: VariableFile.Format = format(of: file)
         let key = "\(format) \(full)"
         let read: VariableFile
-        if let known = variableFiles[key], known.variables == context.variables {
+        if let known = variableFiles[key], known.scope.agrees(with: scope, on: known.file.asked) {
             read = known.file
         } else {
-            guard budget.spend(bytes.count, on: .text, at: file.position) else { return [] }
+            guard budget.spend(bytes.count, on: .text, at: file.position) else { return nil }
             read = VariableFile(
-                bytes, path: full, format: format, dialect: options.dialect, variables: context.variables,
-                budget: budget)
+                bytes, path: full, format: format, dialect: options.dialect, scope: scope, budget: budget)
             budget.locate(at: Position(file: full))
             findings.add(read.diagnostics)
             if let remark = read.remark { findings.warn(remark.kind, at: file.position, path: path, remark.text) }
             noteUse(of: read.used, context)
         }
         // The next comparison takes no time if both dictionaries share their storage.
-        variableFiles[key] = (context.variables, read)
-        if !context.chain.isEmpty { includedVariables[use] = (context.chain.count, read.entries) }
-        budget.spend(read.entries.count, on: .fileVariables, at: file.position)
+        var kept = VariableScope(project: scope.project)
+        for name in read.asked { (kept.service[name], kept.earlier[name]) = (scope.service[name], scope.earlier[name]) }
+        variableFiles[key] = (kept, read)
+        budget.spend(read.entries.count + read.asked.count, on: .fileVariables, at: file.position)
         budget.spend(read.entryBytes, on: .fileVariableBytes, at: file.position)
-        return read.entries
+        return read
     }
 }

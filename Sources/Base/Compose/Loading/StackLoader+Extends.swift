@@ -11,6 +11,8 @@ extension StackLoader {
         let sources = EntryTable(services)
         // A file that is included again may have other variables.
         inheritance.indices[path] = nil
+        // Another file that extends one of these services gets it without what this file includes.
+        defer { inheritance.indices[path] = nil }
         let members = entries.map { $0.value["extends"] == nil ? nil : member($0.key, sources, path, [], context) }
         guard !budget.isExhausted else { return tree }
         services.content = .map(
@@ -69,19 +71,20 @@ extension StackLoader {
     private mutating func extendedFile(
         _ path: String, shownAs name: String, _ file: Value, _ place: String, _ context: FileContext
     ) -> EntryTable? {
-        if let known = extendedFiles[path] { return known }
+        if let known = extendedFiles[path], known.variables == context.variables { return known.services }
         guard isAllowed(path, file, place) else { return nil }
+        if extendedFiles[path] != nil { inheritance.indices[path] = nil }
         var inner = context
         inner.directory = FilePath.directory(of: path)
         let result = parsedAndChecked(path, shownAs: name, file, inner).map { EntryTable($0["services"]) }
-        extendedFiles[path] = .some(result)
+        extendedFiles[path] = (context.variables, result)
         return result
     }
 
     private mutating func parsedAndChecked(
         _ path: String, shownAs name: String, _ file: Value, _ context: FileContext
     ) -> Value? {
-        guard let raw = parsed(path, shownAs: name, at: file.position) else { return nil }
+        guard let raw = parsed(path, shownAs: name, at: file.position, mayBeEmpty: false) else { return nil }
         return checked(raw, context)
     }
 
@@ -107,7 +110,7 @@ extension StackLoader {
 
     // MARK: include
 
-    /// A file's tree with what it includes; the same name with other content on both sides is refused.
+    /// A file's tree over what it includes.
     mutating func included(_ tree: Value, _ path: String, _ context: FileContext) -> Value {
         guard let includes = tree["include"]?.list else { return tree }
         var tree = tree
@@ -118,19 +121,22 @@ extension StackLoader {
                 "more than \(StackLimits.chainMax) files include each other")
             return tree
         }
-        var sections = References.sections.reduce(into: [String: EntryTable]()) { $0[$1] = EntryTable(tree[$1]) }
+        var sections: [String: EntryTable] = [:]
         // All files are paid for before the first one is checked.
         let inclusions = includes.enumerated().compactMap { inclusion($1, "include.\($0)", path, context) }
         for inclusion in inclusions where !budget.isExhausted {
             guard let other = includedTree(inclusion, from: context.directory) else { continue }
             for section in References.sections {
                 guard let incoming = other[section]?.entries else { continue }
-                if tree[section] == nil { tree[section] = Value(.map([]), at: other.position) }
                 add(incoming, to: &sections[section, default: EntryTable()], section, inclusion.place)
             }
         }
-        for (section, table) in sections where !table.entries.isEmpty { tree[section]?.content = .map(table.entries) }
-        return tree
+        var base = Value(.map([]), at: tree.position)
+        for section in References.sections {
+            guard let table = sections[section] else { continue }
+            base[section] = Value(.map(table.entries), at: tree[section]?.position ?? tree.position)
+        }
+        return budget.isExhausted ? tree : Merge(dialect: .specification).files(base, tree)
     }
 
     /// One item of `include`, with its files parsed.
@@ -163,7 +169,9 @@ extension StackLoader {
         }
         var inclusion = Inclusion(place: place, context: inner, envFiles: include["env_file"]?.list)
         for (name, path) in zip(names, paths) {
-            guard let raw = parsed(path, shownAs: name.string ?? path, at: name.position) else { return nil }
+            guard let raw = parsed(path, shownAs: name.string ?? path, at: name.position, mayBeEmpty: true) else {
+                return nil
+            }
             inclusion.documents.append((path, raw))
         }
         return inclusion
@@ -178,21 +186,36 @@ extension StackLoader {
             merged = merged.map { Merge(dialect: .specification).files($0, tree) } ?? tree
         }
         guard !budget.isExhausted, var result = merged?.withoutDirectives else { return nil }
-        resolveEnvironment(&result, inner)
+        bind(&result, to: inner)
         return result
     }
 
-    private mutating func add(_ incoming: [Value.Entry], to own: inout EntryTable, _ section: String, _ place: String) {
+    /// Ties an included project's services to its own directory and variables, before other files amend them.
+    private mutating func bind(_ tree: inout Value, to context: FileContext) {
+        guard var services = tree["services"]?.entries else { return }
+        for index in services.indices {
+            bindEnvironment(of: &services[index], to: context)
+            guard let build = services[index].value["build"], build["context"] == nil, context.directory != directory
+            else { continue }
+            services[index].value["build"]?["context"] = Value(.string(context.directory), at: build.position)
+        }
+        tree["services"]?.content = .map(services)
+    }
+
+    /// Of two included files that define one name, the earlier wins, as in Compose.
+    private mutating func add(_ incoming: [Value.Entry], to all: inout EntryTable, _ section: String, _ place: String) {
         for entry in incoming {
-            guard let existing = own[entry.key] else {
-                own.set(entry)
+            guard let earlier = all[entry.key] else {
+                all.set(entry)
                 continue
             }
-            if !existing.hasSameContent(as: entry.value) {
-                findings.error(
-                    at: existing.position, path: "\(section).\(entry.key)",
-                    "conflicts with what \(place) brings from \(entry.keyPosition)")
-            }
+            guard !earlier.hasSameContent(as: entry.value), budget.spend(Extent(of: earlier), at: entry.keyPosition)
+            else { continue }
+            all.set(entry.key, to: Merge(dialect: .specification).definition(in: section, entry.value, earlier))
+            findings.warn(
+                .repeatedKey, at: entry.keyPosition, path: "\(section).\(entry.key)",
+                "is merged with the definition in \(earlier.position.file), which wins because it is included before "
+                    + "\(place). If these are two things, rename one")
         }
     }
 }

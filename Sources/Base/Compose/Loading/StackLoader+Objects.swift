@@ -34,6 +34,9 @@ extension StackLoader {
     mutating func normalizeObjects(_ tree: inout Value, _ context: FileContext) {
         if !isDocker, var services = tree["services"]?.entries {
             for index in services.indices {
+                if context.directory != directory, let files = services[index].value["label_file"]?.list {
+                    services[index].value["label_file"]?.content = .list(files.map { absolute($0, context) })
+                }
                 guard let file = services[index].value[OptionExtension.key]?[MeshSettings.key]?["config"]?.string,
                     MeshSettings.isFile(file)
                 else { continue }
@@ -55,6 +58,11 @@ extension StackLoader {
                 : FilePath.resolve(text, from: context.directory, home: loader.options.home)
             object["file"] = Value(.string(full), at: file?.position ?? object.position)
         }
+    }
+
+    private func absolute(_ path: Value, _ context: FileContext) -> Value {
+        guard let text = path.string else { return path }
+        return Value(.string(FilePath.resolve(text, from: context.directory, home: options.home)), at: path.position)
     }
 
     /// Makes `external` a plain flag with a name, and notes what contradicts itself.
@@ -124,34 +132,52 @@ extension StackLoader {
 
     // MARK: Variables
 
+    /// Adds the variables of `--env-file`, or else those of `.env`, which Docker does not read.
+    mutating func addProjectVariables(to context: inout FileContext) {
+        guard !options.envFiles.isEmpty else {
+            if !isDocker { addVariables(to: &context) }
+            return
+        }
+        let paths = options.envFiles.map { FilePath.resolve($0, from: options.workingDirectory, home: options.home) }
+        addVariables(of: paths.map { ($0, nil) }, areNamed: true, to: &context)
+        // Whoever names a file needs no notice that it is read.
+        context.origins = [:]
+    }
+
     /// Adds the variables of `.env` to a context, below those that it has.
     ///
     /// - Parameters:
+    ///   - context: gets the variables.
     ///   - envFile: the files to read in place of the directory's `.env`.
     ///   - base: where their relative paths start.
     mutating func addVariables(to context: inout FileContext, envFile: [Value]? = nil, from base: String = "") {
-        guard !isDocker else { return }
-        let given = context.variables
         let named: [(path: String, position: Position?)] =
             envFile?.compactMap { file in
                 file.string.map { (FilePath.resolve($0, from: base, home: options.home), file.position) }
             } ?? [(FilePath.join(context.directory, ".env"), nil)]
-        for (path, position) in named {
-            guard context.dotenvPaths.insert(path).inserted || position != nil else { continue }
-            guard let bytes = position == nil ? implicitDotenv(path) : variableBytes(path, shownAs: path, at: position)
+        addVariables(of: named, areNamed: envFile != nil, to: &context)
+    }
+
+    private mutating func addVariables(
+        of paths: [(path: String, position: Position?)], areNamed: Bool, to context: inout FileContext
+    ) {
+        var scope = VariableScope(project: context.variables)
+        for (path, position) in paths {
+            guard context.dotenvPaths.insert(path).inserted || areNamed else { continue }
+            guard let bytes = areNamed ? variableBytes(path, shownAs: path, at: position) : implicitDotenv(path)
             else { continue }
             guard budget.spend(bytes.count, on: .text, at: position ?? Position(file: path)) else { return }
-            let reading = EnvironmentFile.dotenv(bytes, variables: context.variables, budget: budget)
+            let reading = EnvironmentFile.dotenv(bytes, scope: scope, budget: budget)
             budget.locate(at: Position(file: path))
             // Docker reads no `.env`, so one that nobody named must not stop a deployment.
             findings.add(
-                position == nil
-                    ? VariableFile.warnings(reading.problems, path: path, prefix: "line skipped: ")
-                    : VariableFile.errors(reading.problems, path: path))
+                areNamed
+                    ? VariableFile.errors(reading.problems, path: path)
+                    : VariableFile.warnings(reading.problems, path: path, prefix: "line skipped: "))
             findings.add(VariableFile.warnings(reading.warnings, path: path))
             usedVariables.formUnion(reading.used)
-            for case (let name, let value?) in reading.entries where given[name] == nil {
-                (context.variables[name], context.origins[name]) = (value, path)
+            for case (let name, let value?) in reading.entries where scope.project[name] == nil {
+                (context.variables[name], context.origins[name], scope.earlier[name]) = (value, path, value)
             }
         }
     }

@@ -17,9 +17,10 @@ package struct StackLoader {
     /// The contents of files of variables, by path.
     var variableFileBytes: [String: [UInt8]] = [:]
     /// The same files parsed, by format and path, with the variables that they could refer to.
-    var variableFiles: [String: (variables: [String: String], file: VariableFile)] = [:]
-    /// What a service of an included file got from a file of variables, and how deep it was included.
-    var includedVariables: [String: (depth: Int, entries: [EnvironmentFile.Entry])] = [:]
+    var variableFiles: [String: (scope: VariableScope, file: VariableFile)] = [:]
+    /// The included project that names a file of variables, by the place and the text of that name.
+    var includedContexts: [String: FileContext] = [:]
+    var literalValues: [LiteralValue] = []
     /// The variables that were used, by the path of the `.env` file that they came from.
     var usedFromFiles: [String: Set<String>] = [:]
     var askedVariables: [String: VariableUse] = [:]
@@ -27,11 +28,14 @@ package struct StackLoader {
     /// What the files name, section by section, usable or not; nil once a file could not be read, whose names nobody
     /// knows.
     var names: [String: Set<String>]? = [:]
-    /// The services of the files that `extends` names, by path.
-    var extendedFiles: [String: EntryTable?] = [:]
+    /// The services of the files that `extends` names, by path, with the variables that they were read with.
+    var extendedFiles: [String: (variables: [String: String], services: EntryTable?)] = [:]
     var inheritance = Inheritance()
+    /// The names that a file lists without a definition, which another file must give.
+    var bareNames: [(section: String, entry: Value.Entry)] = []
+    var dockerVerdict = DockerVerdict()
 
-    private init(_ options: StackOptions, _ files: any StackFiles, directory: String) {
+    init(_ options: StackOptions, _ files: any StackFiles, directory: String) {
         (self.options, self.files, self.directory) = (options, files, directory)
     }
 
@@ -64,14 +68,16 @@ package struct StackLoader {
         let working = options.workingDirectory
         let directory = first == "-" ? working : FilePath.directory(of: FilePath.join(absolute: working, first))
         var loader = StackLoader(options, files, directory: directory)
-        let raw = names.compactMap { name in
+        let raw = names.enumerated().compactMap { index, name in
             let path = name == "-" ? name : FilePath.join(absolute: working, name)
-            return loader.parsed(path, shownAs: name, at: nil).map { (path: path, value: $0) }
+            return loader.parsed(path, shownAs: name, at: nil, mayBeEmpty: index > 0 && name != "-")
+                .map { (path: path, value: $0) }
         }
         var context = FileContext(directory: directory, variables: options.environment, chain: [])
-        loader.addVariables(to: &context)
+        loader.addProjectVariables(to: &context)
         let givenName: String? = context.variables[Project.nameVariable]
         loader.nameProject(raw.map(\.value), &context)
+        loader.dockerVerdict = DockerVerdict(raw.map(\.value), context, warnings: loader.findings.warnings)
         var merged: Value?
         var minor: Int?
         for file in raw {
@@ -81,13 +87,15 @@ package struct StackLoader {
         }
         try loader.budget.check()
         if loader.isDocker || merged == nil { try loader.findings.check() }
-        guard var document = merged else {
+        guard var document = loader.isDocker ? merged : merged?.withoutDirectives else {
             throw StackFileErrors([Diagnostic(.error, at: nil, "no stack file was read")])
         }
         let buildSecretKeys = Project.buildSecretKeys(in: document)
         let written: Value = document
+        let outdated: Set<Diagnostic> = loader.isDocker ? [] : loader.warningsOfRemovedKeys(in: document)
         if !loader.isDocker {
             loader.findings.isFollowing = true
+            loader.checkMerged(&document)
             document = try loader.finished(document, context)
             loader.noteOverridden(name: givenName, of: written)
         } else {
@@ -99,14 +107,18 @@ package struct StackLoader {
         let envFiles = (written["services"]?.entries ?? []).flatMap { $0.value["env_file"]?.list ?? [] }
             .compactMap { $0.string ?? $0["path"]?.string }
             .map { FilePath.resolve($0, from: directory, home: options.home) }
+        // `.env` is private also if other files take its place.
+        let replaced: [String] = options.envFiles.isEmpty ? [] : [FilePath.join(directory, ".env")]
         return Project(
             document: document, dialect: options.dialect, variables: context.variables,
-            warnings: loader.findings.warnings, errors: loader.findings.errors, notices: loader.notices,
+            warnings: loader.findings.warnings.filter { !outdated.contains($0) }, errors: loader.findings.errors,
+            notices: loader.notices,
             buildSecretKeys: buildSecretKeys, askedVariables: loader.askedVariables,
             usedVariables: loader.usedVariables, pathsRead: loader.pathsRead,
-            variableFiles: Set(loader.variableFileBytes.keys).union(envFiles),
+            variableFiles: Set(loader.variableFileBytes.keys).union(envFiles + replaced),
             labelledOptions: Project.labelledOptions(in: written), directory: directory,
-            mainFile: first == "-" ? nil : FilePath.join(absolute: working, first))
+            mainFile: first == "-" ? nil : FilePath.join(absolute: working, first),
+            composeRules: ComposeRules(written, literalValues: loader.literalValues))
     }
 
     private var notices: [String] {
@@ -157,17 +169,18 @@ package struct StackLoader {
     /// A file's tree, checked, in canonical form, with its includes and extensions put in; nil when it has errors
     /// that leave nothing to go on with.
     mutating func tree(_ raw: Value, _ path: String, _ context: FileContext) -> Value? {
-        guard var tree = checked(raw, context) else { return nil }
+        guard var tree = checked(isDocker ? raw : withoutBareNames(raw), context) else { return nil }
         if isDocker {
             resolveEnvironment(&tree, context)
             return tree
         }
-        tree = extended(tree, path, context)
-        return included(tree, path, context)
+        tree = included(tree, path, context)
+        return extended(tree, path, context)
     }
 
-    mutating func parsed(_ path: String, shownAs name: String, at position: Position?) -> Value? {
-        let value = document(path, shownAs: name, at: position)
+    /// A file that only adds to another may be empty.
+    mutating func parsed(_ path: String, shownAs name: String, at position: Position?, mayBeEmpty: Bool) -> Value? {
+        let value = document(path, shownAs: name, at: position, mayBeEmpty: mayBeEmpty && !isDocker)
         if value == nil { names = nil }
         for section in References.sections where names != nil {
             names?[section, default: []].formUnion((value?[section]?.entries ?? []).map(\.key))
@@ -175,7 +188,9 @@ package struct StackLoader {
         return value
     }
 
-    private mutating func document(_ path: String, shownAs name: String, at position: Position?) -> Value? {
+    private mutating func document(
+        _ path: String, shownAs name: String, at position: Position?, mayBeEmpty: Bool
+    ) -> Value? {
         if let (raw, extent, fileBytes) = documents[[path, name]], path != "-" {
             return budget.spend(fileBytes, on: .fileBytes, at: position) && budget.spend(extent, at: position)
                 ? raw : nil
@@ -190,6 +205,7 @@ package struct StackLoader {
             if let extra = reader.extraDocument, !isDocker {
                 findings.warn(.extraDocument, at: extra.position, extra.message)
             }
+            if document == nil, mayBeEmpty { return Value(.map([]), at: Position(file: name)) }
             guard let document, document.entries != nil else {
                 findings.error(
                     at: document?.position ?? Position(file: name), "top-level object must be a mapping")
@@ -243,7 +259,7 @@ package struct StackLoader {
         return minor
     }
 
-    private mutating func checkVersions(_ tree: Value, _ minor: inout Int?) {
+    mutating func checkVersions(_ tree: Value, _ minor: inout Int?) {
         let own = tree["version"]?.string.flatMap { $0.isEmpty || $0 == "3" ? 13 : Int($0.dropFirst(2)) } ?? 13
         if let minor, minor != own {
             findings.error(
@@ -270,7 +286,7 @@ package struct StackLoader {
 
     /// What is done once with all files merged.
     private mutating func finished(_ document: Value, _ context: FileContext) throws(StackFileErrors) -> Value {
-        var document = document.withoutDirectives
+        var document = document
         finishObjects(&document)
         if document["services"]?.entries?.contains(where: { $0.value["profiles"] != nil }) == true {
             noteAsked("COMPOSE_PROFILES")
@@ -296,7 +312,7 @@ package struct StackLoader {
         _ document: inout Value, _ variables: [String: String]
     ) -> [String: [String]] {
         guard let services = document["services"]?.entries else { return [:] }
-        let named = variables["COMPOSE_PROFILES"]?.split(separator: ",").map(String.init)
+        let named = variables["COMPOSE_PROFILES"]?.split(separator: ",").map { String($0).trimmed }
         let active = options.profiles ?? Set(named ?? [])
         let kept = services.filter { service in
             guard let profiles = service.value["profiles"]?.list, !profiles.isEmpty else { return true }

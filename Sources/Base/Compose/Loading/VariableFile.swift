@@ -5,6 +5,8 @@ struct VariableFile {
     enum Format {
         /// Named by a plain string: Docker's grammar if the file fits it, else that of `.env`.
         case automatic
+        /// Named by a plain string in a stack that Docker would refuse: that of `.env` if the file fits it.
+        case compose
         /// Docker's grammar: no quotes, comments after values or variables.
         case raw
         case dotenv
@@ -19,14 +21,23 @@ struct VariableFile {
     private(set) var remark: (kind: WarningKind, text: String)?
     /// Variables that the values were made from.
     private(set) var used: Set<String> = []
+    /// Variables that the values refer to, whether or not they are set.
+    private(set) var asked: Set<String> = []
+    /// With the format `compose`, the values that Docker's grammar reads differently, as it reads them.
+    private(set) var literals: [String: String] = [:]
     /// Of the names and values.
     private(set) var entryBytes = 0
 
     init(
-        _ bytes: [UInt8], path: String, format: Format, dialect: Dialect, variables: [String: String],
+        _ bytes: [UInt8], path: String, format: Format, dialect: Dialect, scope: VariableScope,
         budget: StackBudget = StackBudget()
     ) {
         defer { entryBytes = entries.reduce(0) { $0 + $1.name.utf8.count + ($1.value?.utf8.count ?? 0) } }
+        var format = format
+        if format == .compose {
+            guard !readAsCompose(bytes, path: path, scope, budget) else { return }
+            format = .automatic
+        }
         var refusedLine: Int?
         if format != .dotenv {
             let file = UserText(bytes, name: path)
@@ -55,10 +66,8 @@ struct VariableFile {
                 refusedLine = error.line
             }
         }
-        let reading = EnvironmentFile.dotenv(bytes, variables: variables, budget: budget)
-        (entries, used) = (reading.entries, reading.used)
-        diagnostics = Self.errors(reading.problems, path: path)
-        diagnostics += Self.warnings(reading.warnings, path: path)
+        let reading = EnvironmentFile.dotenv(bytes, scope: scope, budget: budget)
+        take(reading, path: path)
         if let refusedLine, reading.problems.isEmpty {
             let text =
                 "docker stack deploy refuses line \(refusedLine) of \(path), so the whole file is read as docker "
@@ -66,6 +75,25 @@ struct VariableFile {
                 + "to choose this, or write every line as NAME=VALUE to keep values as they are"
             remark = (.dotenvGrammar, text)
         }
+    }
+
+    private mutating func take(_ reading: EnvironmentFile.Reading, path: String) {
+        (entries, used, asked) = (reading.entries, reading.used, reading.asked)
+        diagnostics = Self.errors(reading.problems, path: path) + Self.warnings(reading.warnings, path: path)
+    }
+
+    /// - Returns: false for a file that only Docker's grammar can read.
+    private mutating func readAsCompose(
+        _ bytes: [UInt8], path: String, _ scope: VariableScope, _ budget: StackBudget
+    ) -> Bool {
+        let reading = EnvironmentFile.dotenv(bytes, scope: scope, budget: budget)
+        let plain: [EnvironmentFile.Entry]? = try? EnvironmentFile.plain(UserText(bytes, name: path))
+        guard plain == nil || reading.problems.allSatisfy(\.lacksVariable) else { return false }
+        take(reading, path: path)
+        var values: [String: String] = [:]
+        for case (let name, let value?) in entries { values[name] = value }
+        for case (let name, let value?) in plain ?? [] { literals[name] = value == values[name] ? nil : value }
+        return true
     }
 
     /// The first problems of a file, and a count of the rest.

@@ -160,7 +160,10 @@ extension Translation {
                 },
                 window: nanoseconds(policy["window"]))
         }
-        guard let text = value["restart"]?.string, !text.isEmpty else { return nil }
+        guard let text = value["restart"]?.string, !text.isEmpty else {
+            // With the swarm's default, a service that others await would start again and never complete.
+            return project.composeRules.runningOnce[key] == nil ? nil : RestartPolicy(condition: "none")
+        }
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         var attempts: UInt64 = 0
         if parts.count == 2 {

@@ -54,7 +54,7 @@ enum FlagGroups {
     private static let deployment: [HelpGroup] = [
         HelpGroup(common, "compose-file wait build with-registry-auth prune"),
         HelpGroup("Check first", "dry-run show-values safe accept-data-loss"),
-        HelpGroup("Files and images", "profile resolve-image allow-outside apply-all-keys strict"),
+        HelpGroup("Files and images", "env-file profile resolve-image allow-outside apply-all-keys strict"),
         HelpGroup("Waiting and output", "timeout detach quiet format"),
     ]
 

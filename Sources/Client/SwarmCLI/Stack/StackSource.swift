@@ -11,6 +11,7 @@ enum StackSource {
             "compose-file", short: "c", .list("strings"),
             "Path to a Compose file, or \"-\" to read from stdin"
         ).offering(.files),
+        Flag("env-file", .list("stringArray"), "Read variables from these files instead of .env"),
         Flag("profile", .list("strings"), "Enable the services of these profiles"),
         Flag("strict", .bool, "Accept and reject the same files as Docker's client"),
         Flag("allow-outside", .bool, "Allow include and extends to use files outside the project directory"),
@@ -31,6 +32,7 @@ enum StackSource {
         if let home = invocation.environment["HOME"], !home.isEmpty { options.home = home }
         let profiles = words(invocation.list("profile"))
         if !profiles.isEmpty { options.profiles = Set(profiles) }
+        options.envFiles = invocation.list("env-file")
         if let hosted = invocation.hosted { options = hosted.options }
         options.builds = builds
         options.stack = invocation.arguments.first
@@ -80,9 +82,10 @@ enum StackSource {
         let swarm: SwarmLevel? = try await SwarmLevel.read(from: invocation.client)
         swarm?.warn(on: invocation.console)
         var restricted: [String] = []
-        if specs.hasAddedSettings, !invocation.isOn("apply-all-keys") {
+        if specs.hasAddedSettings || !project.composeRules.isEmpty, !invocation.isOn("apply-all-keys") {
             let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
             let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
+            warnings += project.composeRules.keepBehavior(of: deployed, in: &specs)
             if swarm?.level ?? .floor >= .newest {
                 let restrictions = specs.newRestrictions(of: deployed)
                 warnings += restrictions.map(\.warning)
