@@ -11,7 +11,8 @@ import Testing
     ) throws -> (Project, UploadedFiles) {
         let files = UploadedFiles(others.merging(["stack.yml": text]) { $1 }.mapValues { Array($0.utf8) })
         let options = UploadedFiles.options(stack: "shop", variables: variables)
-        return (try StackLoader.read(["stack.yml"], options, from: files), files)
+        let names = ["stack.yml", UploadUse.overrideFile(in: files)].compactMap(\.self)
+        return (try StackLoader.read(names, options, from: files), files)
     }
 
     @Test(arguments: [
@@ -51,27 +52,36 @@ import Testing
             Self.web + text,
             [
                 "settings": "X=$B\nC\nLEVEL=info", ".env": "Y=$D", "more.yml": "secrets: {key: {file: key}}",
-                "key": "1", "page": "2", "notes": "3", "compose.override.yaml": "",
+                "key": "1", "page": "2", "notes": "3", "live.override.yaml": "",
             ], variables: variables)
         let use = UploadUse(of: files, by: project)
         let warnings = use.warnings(variables: Set(variables.keys))
         #expect(
             warnings.map { $0.prefix { $0 != ":" } } == [
-                "the variable LEVEL is not used", "the file compose.override.yaml is not merged",
+                "the variable LEVEL is not used", "the file live.override.yaml is not merged",
                 "the file notes is not used",
             ])
         #expect(use.plainFiles == ["stack.yml", "more.yml", "page"])
         #expect(use.secretFiles == [".env", "settings", "key"])
     }
 
+    @Test func `one override file is merged over a stack file that is incomplete without it`() throws {
+        let (project, files) = try read(
+            "services: {web: {networks: [front]}}",
+            ["compose.override.yaml": Self.web + "networks: {front: }", "docker-compose.override.yml": "wrong"])
+        #expect(try project.specs(stack: "shop", from: files).services.count == 1)
+        let warnings = UploadUse(of: files, by: project).warnings(variables: [])
+        #expect(warnings.map { $0.prefix { $0 != ":" } } == ["the file docker-compose.override.yml is not merged"])
+    }
+
     @Test func `a build uses its context and its arguments, but no override file`() throws {
         var (project, files) = try read(
             Self.web + "    build: {context: ., args: [TAG]}",
-            ["Dockerfile": "", "src/a": "", "db.env": "", "docker-compose.override.yml": ""])
+            ["Dockerfile": "", "src/a": "", "db.env": "", "src/compose.override.yml": ""])
         var use = UploadUse(of: files, by: project)
         use.add(project.takeBuilds(stack: "shop", from: files).builds)
         let warnings = use.warnings(variables: ["TAG"])
-        #expect(warnings.count == 1 && warnings[0].hasPrefix("the file docker-compose.override.yml is not merged"))
+        #expect(warnings.count == 1 && warnings[0].hasPrefix("the file src/compose.override.yml is not merged"))
         #expect(use.plainFiles == ["stack.yml", "Dockerfile"])
     }
 

@@ -4,6 +4,10 @@ import SwarmCore
 /// Which of the uploaded files and variables a project uses. Files have their relative paths.
 package struct UploadUse {
     private static let namedMax: Int = 10
+    /// In the order in which Compose looks for them. The dashboard's `stack-draft.js` has the same list.
+    private static let overrideNames: [String] = ["stack", "compose", "docker-compose"].flatMap {
+        [$0 + ".override.yml", $0 + ".override.yaml"]
+    }
 
     /// The files that hold variables or the content of secrets.
     package let secretFiles: Set<String>
@@ -17,6 +21,11 @@ package struct UploadUse {
     /// The files that are known to be stack files, configs or Dockerfiles, and nothing else. The rest of a build's
     /// context may hold anything, such as a key.
     package var plainFiles: Set<String> { named.union(uploaded.intersection(dockerfiles)).subtracting(secretFiles) }
+
+    /// The file that is merged over the stack file, if the upload has one.
+    package static func overrideFile(in upload: UploadedFiles) -> String? {
+        overrideNames.first { upload.files[$0] != nil }
+    }
 
     package init(of upload: UploadedFiles, by project: Project) {
         let objects = ["configs", "secrets"].flatMap { project.document[$0]?.entries ?? [] }
@@ -57,7 +66,8 @@ package struct UploadUse {
                     + "service's environment"),
             Self.warning(
                 "file", overrides,
-                "not merged: only stack.yml and the files that it names are read. Move the settings into stack.yml"),
+                "not merged: only one override file is, beside stack.yml and with a name such as "
+                    + "compose.override.yml. Rename it, or move its settings"),
             Self.warning(
                 "file", unnamed.subtracting(overrides).subtracting(built),
                 "not used: a file needs a key such as configs, secrets or env_file that names it, or a build that is "

@@ -22,6 +22,9 @@ struct HostedInput: Sendable {
 
     var options: StackOptions { UploadedFiles.options(stack: order.subject, variables: order.source?.variables ?? [:]) }
 
+    /// The stack file, and the override file that is merged over it.
+    var stackFileNames: [String] { [StackUpload.mainFile, UploadUse.overrideFile(in: files)].compactMap(\.self) }
+
     /// The secret that lets the deployment be edited later. Nil, with a warning, if there can be none.
     func sourceSecret(
         of project: Project, _ snapshot: StackSnapshot, _ invocation: Invocation

@@ -63,7 +63,7 @@ struct HostedOperation {
         }
         if order.source?.build == true { flags.append("--build") }
         if order.source?.prune == true { flags.append("--prune") }
-        return try invocation(of: StackVerbs.deploy, flags + ["-c", StackUpload.mainFile])
+        return try invocation(of: StackVerbs.deploy, flags + input.stackFileNames.flatMap { ["-c", $0] })
     }
 
     private func intent(_ inner: Invocation) async throws -> StackIntent {
@@ -75,6 +75,11 @@ struct HostedOperation {
         let intent: StackIntent = try await intent(inner)
         let mounts: MountReport = await intent.mounts(inner.client)
         for warning in mounts.warnings { inner.console.complain(warning) }
+        if let name = UploadUse.overrideFile(in: input.files) {
+            inner.console.complain(
+                "\(name) is merged over \(StackUpload.mainFile), as by docker compose. Remove it if it is only for "
+                    + "development")
+        }
         for warning in order.source == nil ? [] : UploadCheck(input).unused { inner.console.complain(warning) }
         if case .unavailable(let reason) = intent.rehearsal {
             inner.console.complain("The plan was not rehearsed: \(reason)")

@@ -17,7 +17,7 @@ struct UploadCheck {
         var options: StackOptions = input.options
         options.builds = input.order.source?.build == true
         do throws(StackFileErrors) {
-            var read: Project = try StackLoader.read([StackUpload.mainFile], options, from: input.files)
+            var read: Project = try StackLoader.read(input.stackFileNames, options, from: input.files)
             project = read
             diagnostics = read.warnings.filter { !(options.builds && $0.isAboutUnusedBuild) }
             use = UploadUse(of: input.files, by: read)

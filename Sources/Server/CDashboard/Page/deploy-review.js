@@ -12,11 +12,12 @@ import { contentDiff } from "./text-diff.js";
 /** @typedef {import("./stack-draft.js").Draft} Draft */
 
 /** @param {Draft} draft @param {boolean} isLossAccepted @returns {string} */
-function deployCommand({ name, variables, options, registry }, isLossAccepted) {
+function deployCommand(draft, isLossAccepted) {
+  const { name, variables, options, registry } = draft;
   const flags = [options.Build && "--build", options.Prune && "--prune", registry.Username && "--with-registry-auth",
     isLossAccepted && "--accept-data-loss"];
   return [...variables.keys()].map((variable) => `${commandLine([variable])}=… `).join("")
-    + swarmctl("stack", "deploy", "--wait", flags, "-c", mainFile, name);
+    + swarmctl("stack", "deploy", "--wait", flags, draft.stackFiles().flatMap((file) => ["-c", file]), name);
 }
 
 /**

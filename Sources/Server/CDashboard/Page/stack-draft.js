@@ -16,6 +16,9 @@ const uploadMax = { files: 1000, bytes: 17 << 20 };
 const schemaFile = "stack.schema.json";
 const pollMilliseconds = 1000;
 const mainNames = [mainFile, "stack.yaml", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+/** As UploadUse.overrideNames. The manager merges the first that the draft has over the stack file. */
+const overrideNames = ["stack", "compose", "docker-compose"]
+  .flatMap((name) => [`${name}.override.yml`, `${name}.override.yaml`]);
 
 // Closing the tab loses its drafts. A browser asks only a user who has touched the page, and otherwise logs an error.
 addEventListener("beforeunload", (event) => {
@@ -210,7 +213,7 @@ export class Draft {
       throw new Error(`the limit is ${uploadMax.files} files and ${uploadMax.bytes >> 20} MiB. Use swarmctl.`);
     }
     const paths = files.map(([path]) => path);
-    const yaml = paths.filter((path) => /^[^/]*\.ya?ml$/.test(path));
+    const yaml = paths.filter((path) => /^[^/]*\.ya?ml$/.test(path) && !overrideNames.includes(path));
     const isEmpty = !this.files.get(mainFile);
     // A compose.yml that is added to a stack file may be one that it includes.
     const usual = isEmpty || chosen[0]?.webkitRelativePath ? mainNames : [mainFile];
@@ -220,6 +223,11 @@ export class Draft {
     paths.forEach((path, index) => this.files.set(path === main ? mainFile : path, contents[index]));
     for (const path of paths) this.plainFiles.delete(path);
     if (main && !isEmpty) toast("info", `The uploaded ${main} has replaced the stack file in the editor`);
+  }
+
+  /** @returns {string[]} The stack file, and the override file that is merged over it. */
+  stackFiles() {
+    return [mainFile, ...overrideNames.filter((name) => this.files.has(name)).slice(0, 1)];
   }
 
   /** @returns {string | undefined} The path of a file of which only the beginning was read. */

@@ -103,6 +103,16 @@ call("POST", f"{STACK}/deploy", first | {"Prnue": True}, 400)
 body = upload({"stack.yml": b"services: {web: {image: busybox, volumes: [/srv:/srv]}}"})
 assert "Nothing was changed" in finish(call("POST", f"{STACK}/deploy", body, 202), "failed")["Error"]
 
+print("an override file completes the stack file")
+body = upload(
+    {
+        "stack.yml": b"services: {web: {ports: ['8080:3000']}}",
+        "compose.override.yml": b"services: {web: {image: busybox, ports: ['8080:80']}}",
+    }
+)
+assert call("POST", f"{STACK}/check", body)["Diagnostics"] == []
+assert run("plan", body)["Ports"] == ["site_web publishes 80/tcp as port 8080"]
+
 print("an uploaded folder is built")
 built = {"stack.yml": b"services: {web: {build: .}}", "Dockerfile": b"FROM busybox\nCOPY go /\nRUN /go"}
 assert "sum 3" in run("plan", upload(built | {"go": b"#!/bin/sh\necho sum $((1+2))"}, Build=True))["Output"]
