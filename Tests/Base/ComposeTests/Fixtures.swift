@@ -64,14 +64,15 @@ enum DockerClient {
     /// Two suites ask for each project of the corpus.
     private static let corpusResults = Mutex<[[String]: (output: String?, complaint: String)]>([:])
 
-    private static func run(
-        _ path: String, _ arguments: [String], in directory: String
+    static func run(
+        _ path: String, _ arguments: [String], in directory: String,
+        environment: [String: String] = Fixtures.environment
     ) throws -> (output: String?, complaint: String) {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: path)
         process.arguments = arguments
         process.currentDirectoryURL = URL(fileURLWithPath: directory)
-        process.environment = Fixtures.environment
+        process.environment = environment
         let (output, errors) = (Pipe(), Pipe())
         (process.standardOutput, process.standardError) = (output, errors)
         try process.run()
