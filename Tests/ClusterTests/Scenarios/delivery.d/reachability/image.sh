@@ -1,19 +1,11 @@
 # import_web_image NAME: gives node 1 an image with Debian's nginx and Flask, whose packages are cached.
 # Its commands are `site LISTEN` and `app FLASK-ARGS...`.
 # shellcheck shell=bash disable=SC2154  # edge/setup.sh sets $work
+# shellcheck source=Tests/ClusterTests/Scenarios/lib/images.sh
+source "$root/Tests/ClusterTests/Scenarios/lib/images.sh"
 import_web_image() {
-  local files=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/swarmd/web-packages tree=$work/web packages package applet
-  if [ ! -d "$files" ]; then
-    mkdir -p "$files.$$"
-    apt-get update -qq
-    mapfile -t packages < <(apt-get -s -o Dir::State::status=/dev/null --no-install-recommends install nginx python3-flask |
-      awk '$1 == "Inst" && $2 ~ /^(lib|zlib|nginx|python)/ && $2 !~ /perl/ { print $2 }')
-    (cd "$files.$$" && apt-get download -qq -o APT::Sandbox::User=root "${packages[@]}")
-    mv -T "$files.$$" "$files"
-  fi
-  mkdir -m 755 "$tree"
-  for package in "$files"/*.deb; do dpkg-deb --extract "$package" "$tree"; done
-  rm -rf "$tree"/usr/share/{doc,man,locale} "$tree"/usr/lib/*/gconv
+  local tree=$work/web applet
+  unpack_packages web "$tree" nginx python3-flask
   mkdir -p "$tree"/{bin,tmp,run}
   cp "$(command -v busybox)" "$tree/bin"
   for applet in sh sleep df; do ln -sf busybox "$tree/bin/$applet"; done
