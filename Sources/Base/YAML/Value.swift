@@ -45,6 +45,7 @@ package struct Value: Sendable {
     package var position: Position
     package var directive: Directive?
     /// An unquoted number or boolean as it was written, if that differs from `text`: `1.10`, `007`, `True`.
+    /// A reader of the tree may also keep here how a path was written before it became absolute.
     package var spelling: String?
 
     package init(_ content: Content, at position: Position, directive: Directive? = nil) {

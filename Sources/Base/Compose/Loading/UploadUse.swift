@@ -14,7 +14,8 @@ package struct UploadUse {
     private let uploaded: Set<String>
     /// The files that the stack's files name.
     private let named: Set<String>
-    private var built: Set<String> = []
+    /// The files in a build's context, or below a relative mount.
+    private var carried: Set<String> = []
     private var dockerfiles: Set<String> = []
     private var usedVariables: Set<String>
 
@@ -34,9 +35,16 @@ package struct UploadUse {
         named = uploaded.intersection(paths.map(UploadedFiles.name))
         secretFiles = Set(upload.secretFiles(of: project) + project.variableFiles.map(UploadedFiles.name))
         usedVariables = project.usedVariables.union(project.askedVariables.keys)
+        var mounted: Set<String> = []
         for service in project.document["services"]?.entries ?? [] {
             let arguments = service.value["build"]?["args"]?.entries ?? []
             usedVariables.formUnion(arguments.filter { $0.value.isNull }.map(\.key))
+            let sources: [Value] = (service.value["volumes"]?.list ?? []).compactMap { $0["source"] }
+            mounted.formUnion(sources.filter { $0.spelling != nil }.compactMap(\.string).map(UploadedFiles.name))
+        }
+        carried = uploaded.filter { file in
+            mounted.contains("") || mounted.contains(file)
+                || file.indices.contains { file[$0] == "/" && mounted.contains(String(file[..<$0])) }
         }
     }
 
@@ -48,7 +56,7 @@ package struct UploadUse {
             let path: String = UploadedFiles.name(
                 of: dockerfile.hasPrefix("/") ? dockerfile : build.context + "/" + dockerfile)
             dockerfiles.insert(path)
-            built.formUnion(
+            carried.formUnion(
                 uploaded.filter {
                     folder.isEmpty || $0.hasPrefix(folder + "/") || $0 == path || $0 == path + ".dockerignore"
                 })
@@ -69,8 +77,8 @@ package struct UploadUse {
                 "not merged: only one override file is, beside stack.yml and with a name such as "
                     + "compose.override.yml. Rename it, or move its settings"),
             Self.warning(
-                "file", unnamed.subtracting(overrides).subtracting(built),
-                "not used: a file needs a key such as configs, secrets or env_file that names it, or a build that is "
+                "file", unnamed.subtracting(overrides).subtracting(carried),
+                "not used: a file needs a key such as volumes, configs or env_file that names it, or a build that is "
                     + "turned on"),
         ].compactMap(\.self)
     }

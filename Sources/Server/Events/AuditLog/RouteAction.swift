@@ -46,7 +46,7 @@ package struct RouteAction: Sendable, Equatable {
     private static let harmless: Set<String> = [
         "POST /containers/{id}/wait", "POST /containers/{id}/resize", "POST /exec/{id}/resize",
         "POST /swarmd/admission/review", "POST /swarmd/image-review", "POST /swarmd/image-availability",
-        "POST /swarmd/image-access",
+        "POST /swarmd/image-access", "POST /swarmd/mounts/sources",
         "POST /swarmd/mounts/review", "POST /swarmd/rehearsal", "POST /swarmd/containers/{id}/resize",
         "POST /swarmd/volume-comparison", "POST /swarmd/stacks/{name}/check", "POST /swarmd/stacks/{name}/plan",
         // Each build and prune on these connections gets the record of its classic route.
