@@ -37,7 +37,31 @@ extension DeploymentReview {
         }
         var after = store
         _ = after.apply(Transaction(actions: created.map { .create($0) }, time: .zero), at: store.index + 1)
+        if principal.stacks != nil {
+            let absent: [StoreAction] = standIns(forWhatIsAbsentIn: after).map { .create($0) }
+            _ = after.apply(Transaction(actions: absent, time: .zero), at: after.index + 1)
+        }
         return verdicts + serviceVerdicts(in: after, for: principal)
+    }
+
+    /// An absent object counts as another stack's, so that a limited caller cannot tell the two apart.
+    private func standIns(forWhatIsAbsentIn store: ObjectStore) -> [StoreObject] {
+        let containers: [ContainerSpec] = (services ?? []).compactMap(\.taskTemplate.containerSpec)
+        let secrets: [String] = containers.flatMap { $0.secrets ?? [] }.map(\.secretName)
+        let configs: [String] = containers.flatMap { $0.configs ?? [] }.map(\.configName)
+        let networks: [String] = (services ?? []).flatMap(\.allAttachments).compactMap(\.target)
+            .filter { !["host", "bridge", "none", "default"].contains($0) && store.networks[$0] == nil }
+        var objects: [StoreObject] = []
+        for name in secrets.withoutRepeats(by: { $0.lowercased() }) where store.secrets.named(name) == nil {
+            objects.append(.secret(Secret(id: "absent secret " + name, spec: SecretSpec(name: name))))
+        }
+        for name in configs.withoutRepeats(by: { $0.lowercased() }) where store.configs.named(name) == nil {
+            objects.append(.config(Config(id: "absent config " + name, spec: ConfigSpec(name: name))))
+        }
+        for name in networks.withoutRepeats(by: { $0.lowercased() }) where store.networks.named(name) == nil {
+            objects.append(.network(Network(id: "absent network " + name, spec: NetworkSpec(name: name))))
+        }
+        return objects
     }
 
     private func serviceVerdicts(in store: ObjectStore, for principal: Principal) -> [Verdict] {

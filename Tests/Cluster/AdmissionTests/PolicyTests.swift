@@ -108,4 +108,19 @@ import Testing
         #expect(refused.map(\.subject) == ["secret key", "service shop_web"])
         #expect(refused.flatMap(\.refusals).map(\.rule) == [.name, .ownership])
     }
+
+    @Test mutating func `a review does not tell a limited caller whether another stack's object exists`() {
+        let service = TestSwarm.spec { spec in
+            spec.join("bank_net")
+            spec.container.secrets = [SecretReference(secretID: "", secretName: "bank_key")]
+        }
+        func words(_ swarm: TestSwarm) -> [String] {
+            DeploymentReview(services: [service]).verdicts(in: swarm.store, for: TestSwarm.shop)
+                .compactMap { $0.error?.message }
+        }
+        let absent = words(swarm)
+        swarm.add(.secret(Secret(id: "s1", spec: SecretSpec(name: "bank_key", labels: TestSwarm.labels("bank")))))
+        swarm.addNetwork("bank_net", stack: "bank")
+        #expect(absent.count == 1 && words(swarm) == absent)
+    }
 }

@@ -1,14 +1,14 @@
 import Admission
 import Store
-import SwarmCore
-import SwarmModel
+package import SwarmCore
+package import SwarmModel
 import SwarmNode
 
 extension Visibility {
     /// Refuses the networks that a limited caller cannot see, in the same words whether they exist or not.
     ///
     /// The leader would report an absent network as not found, and another stack's as a violation.
-    func requireNetworks(of spec: ServiceSpec, replacing old: ServiceSpec?) throws(SwarmError) {
+    package func requireNetworks(of spec: ServiceSpec, replacing old: ServiceSpec?) throws(SwarmError) {
         guard principal.isLimited else { return }
         let stack: String? = spec.labels?[StackLabel.namespace].flatMap { principal.covers(stack: $0) ? $0 : nil }
         // The leader refuses a new service for its label before it looks at a network.

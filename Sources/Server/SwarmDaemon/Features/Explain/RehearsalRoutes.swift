@@ -71,6 +71,13 @@ struct RehearsalRoutes: DaemonFeature {
         for step in steps {
             guard let request = rehearsal.request(for: step) else { continue }
             do throws(SwarmError) {
+                if case .service(let spec) = step {
+                    let visible = Visibility(principal, rehearsal.store)
+                    let own: Service? = rehearsal.store.services.named(spec.name).flatMap {
+                        visible.includes($0) ? $0 : nil
+                    }
+                    try visible.requireNetworks(of: spec, replacing: own?.spec)
+                }
                 var caller: Principal = principal
                 for feature in api.node.features { caller = try await feature.willRehearse(request, as: caller) }
                 let warnings: [String] = try await api.review(request)
