@@ -6,47 +6,46 @@ enum DeployedSource {
     case volume(ProjectVolumeMount)
     /// The path on the nodes, which may be that of another checkout.
     case bind(String)
+}
 
-    init?(_ source: ProjectSource, of stack: String, in state: StackState) {
-        let services: [ServiceSpec] = state.services.map(\.spec)
-        let volumes: [ProjectVolumeMount] = services.flatMap(ProjectVolumeMount.all).filter {
-            $0.path == source.relative
+/// Finds the ``DeployedSource`` of each source among a stack's services.
+struct DeployedSources {
+    /// By the relative path. A writable mount goes before a read-only one.
+    private(set) var volumes: [String: ProjectVolumeMount] = [:]
+    /// The paths of the bind mounts, by the service's name and the target.
+    private var binds: [[String]: String] = [:]
+    private var boundPaths: Set<String> = []
+    /// The configs and secrets in use, under the names of their first versions.
+    private var files: Set<String> = []
+    private let stack: String
+
+    init(of stack: String, in state: StackState) {
+        self.stack = stack
+        for service in state.services.map(\.spec) {
+            let container: ContainerSpec? = service.taskTemplate.containerSpec
+            for volume in ProjectVolumeMount.all(of: service) {
+                guard let path = volume.path, volumes[path] == nil || volume.mount.readOnly != true else { continue }
+                volumes[path] = volume
+            }
+            for mount in container?.mounts ?? [] where mount.type == "bind" {
+                binds[[service.name, mount.mountPoint]] = FilePath.clean(mount.source ?? "")
+            }
+            for name in (container?.configs ?? []).map(\.configName) + (container?.secrets ?? []).map(\.secretName) {
+                let dot: String.Index? = name.lastIndex(of: ".")
+                files.insert(dot.flatMap { Int(name[$0...].dropFirst()) == nil ? nil : String(name[..<$0]) } ?? name)
+            }
         }
-        if let volume = volumes.first(where: { $0.mount.readOnly != true }) ?? volumes.first {
-            self = .volume(volume)
-        } else if let path = Self.boundPath(of: source, among: services) {
-            self = .bind(path)
-        } else if Self.isSent(source.objectName(in: stack), in: state) {
-            self = .files
-        } else {
-            return nil
-        }
+        boundPaths = Set(binds.values)
     }
 
-    private static func boundPath(of source: ProjectSource, among services: [ServiceSpec]) -> String? {
-        var elsewhere: String?
-        for service in services {
-            let targets: [String] = source.uses.filter { $0.service == service.name }.map {
-                ContainerPath.normalized($0.target)
-            }
-            for mount in service.taskTemplate.containerSpec?.mounts ?? [] where mount.type == "bind" {
-                let path: String = FilePath.clean(mount.source ?? "")
-                if path == source.path { return path }
-                let isOwn: Bool = source.relative == "." || source.isSame(asCheckoutOf: path)
-                if isOwn, targets.contains(mount.mountPoint) { elsewhere = path }
-            }
+    subscript(source: ProjectSource) -> DeployedSource? {
+        if let volume = volumes[source.relative] { return .volume(volume) }
+        if boundPaths.contains(source.path) { return .bind(source.path) }
+        let paths: [String] = source.uses.compactMap { binds[[$0.service, ContainerPath.normalized($0.target)]] }
+        if let path = paths.first(where: { source.relative == "." || source.isSame(asCheckoutOf: $0) }) {
+            return .bind(path)
         }
-        return elsewhere
-    }
-
-    private static func isSent(_ name: String, in state: StackState) -> Bool {
-        func isVersion(_ object: String) -> Bool {
-            object == name || object.hasPrefix(name + ".") && Int(object.dropFirst(name.count + 1)) != nil
-        }
-        return state.services.compactMap(\.spec.taskTemplate.containerSpec).contains { container in
-            (container.configs ?? []).contains { isVersion($0.configName) }
-                || (container.secrets ?? []).contains { isVersion($0.secretName) }
-        }
+        return files.contains(source.objectName(in: stack)) ? .files : nil
     }
 }
 

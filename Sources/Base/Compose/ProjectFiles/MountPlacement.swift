@@ -67,7 +67,7 @@ package struct MountPlacement {
             let judge = SourceJudge(
                 facts: facts, checkout: mounts.checkout, stack: mounts.stack, users: users, report: report, nodes: nodes
             )
-            let outer = verdicts.last { $0.source.contains(facts.source) }
+            let outer = verdicts.last { $0.source.contains(facts.source.path) }
             do throws(SwarmError) {
                 let verdict: SourceJudge.Verdict = try judge.verdict(inside: outer)
                 verdicts.append((facts.source, verdict))

@@ -36,7 +36,7 @@ package struct FolderEntry: Sendable, Equatable {
 package struct GitListing: Sendable {
     enum State: Comparable { case ignored, untracked, tracked }
 
-    private let roots: [String]
+    private let roots: Set<String>
     /// A submodule or a nested checkout is one entry, and so stands for all that it holds.
     private var listed: [String: State] = [:]
     /// A folder has the highest state of its files.
@@ -44,7 +44,7 @@ package struct GitListing: Sendable {
 
     /// `untracked` has the files that git does not ignore. So any other file below the `roots` is ignored.
     package init(roots: [String], tracked: [String], untracked: [String]) {
-        self.roots = roots
+        self.roots = Set(roots)
         for (paths, state) in [(tracked, State.tracked), (untracked, .untracked)] {
             for path in paths {
                 listed[path] = state
@@ -60,11 +60,12 @@ package struct GitListing: Sendable {
     /// Nil for a path that git was not asked about.
     func state(of path: String) -> State? {
         if let state = listed[path] ?? folders[path] { return state }
-        var folder: String = path
+        var (folder, isAsked): (String, Bool) = (path, roots.contains(path))
         while folder != "/" {
             folder = FilePath.directory(of: folder)
             if let state = listed[folder] { return state }
+            isAsked = isAsked || roots.contains(folder)
         }
-        return roots.contains { FilePath.isInside(path, $0) } ? .ignored : nil
+        return isAsked ? .ignored : nil
     }
 }

@@ -21,29 +21,29 @@ package struct ProjectMounts {
         checkout = Checkout(of: project, sources: sources, in: folder)
         let containers = Dictionary(specs.services.map { ($0.spec.name, $0.spec.taskTemplate.containerSpec) }) { $1 }
         let targets: [String: Set<String>] = containers.mapValues { Set(($0?.mounts ?? []).map(\.mountPoint)) }
-        sources += Self.unnamedData(in: sources, of: project, state, folder)
+        let deployed = DeployedSources(of: stack, in: state)
+        sources += Self.unnamedData(in: sources, of: project, deployed, folder)
         sources.sort { $0.path < $1.path }
         Self.addImpliedUses(to: &sources, targets: targets)
         for source in sources.reversed() where !source.uses.isEmpty {
-            facts.append(look(at: source, targets: targets, state))
+            facts.append(look(at: source, deployed[source], targets: targets))
         }
         facts.reverse()
     }
 
     /// Finds the data in mounted folders that no key names: an ACME store beside settings, and what has a volume.
     private static func unnamedData(
-        in sources: [ProjectSource], of project: Project, _ state: StackState, _ folder: any ProjectFolder
+        in sources: [ProjectSource], of project: Project, _ deployed: DeployedSources, _ folder: any ProjectFolder
     ) -> [ProjectSource] {
-        let deployed: [String] = state.services.flatMap { ProjectVolumeMount.all(of: $0.spec) }.compactMap(\.path)
+        let volumes: [String] = deployed.volumes.keys.map { FilePath.join(project.directory, $0) }
         var taken: Set<String> = Set(sources.map(\.path))
         return sources.filter { $0.asked != .bind }.flatMap { outer -> [ProjectSource] in
             let names: [String] = ((outer.isWritable ? try? folder.names(in: outer.path) : nil) ?? [])
                 .filter { !FolderPlaceholder.names.contains($0) }
             let stores: [String] =
                 names.allSatisfy(Checkout.isCertificateStore) ? [] : names.filter(Checkout.isCertificateStore)
-            let paths: [String] =
-                stores.map { outer.path + "/" + $0 } + deployed.map { FilePath.join(project.directory, $0) }
-            return paths.filter { FilePath.isInside($0, outer.path) && taken.insert($0).inserted }.map {
+            let paths: [String] = stores.map { outer.path + "/" + $0 } + volumes.filter(outer.contains)
+            return paths.filter { taken.insert($0).inserted }.map {
                 ProjectSource(
                     path: $0, relative: FilePath.relative($0, from: project.directory), position: outer.position,
                     keyPath: outer.keyPath)
@@ -72,8 +72,9 @@ package struct ProjectMounts {
     }
 
     /// The sources inside this one have been looked at.
-    private func look(at source: ProjectSource, targets: [String: Set<String>], _ state: StackState) -> SourceFacts {
-        let deployed = DeployedSource(source, of: stack, in: state)
+    private func look(at source: ProjectSource, _ deployed: DeployedSource?, targets: [String: Set<String>])
+        -> SourceFacts
+    {
         var needsLook: Bool = source.asked != .bind
         if case .bind(source.path) = deployed, source.asked == nil { needsLook = false }
         guard needsLook else { return SourceFacts(source: source, deployed: deployed, tree: nil, sign: nil) }
@@ -82,7 +83,7 @@ package struct ProjectMounts {
             return Set(
                 targets[use.service, default: []].filter { $0.hasPrefix(own) }.map { String($0.dropFirst(own.count)) })
         }
-        let inner: [String] = facts.filter { $0.staysOutOfFiles && source.contains($0.source) }
+        let inner: [String] = facts.filter { $0.staysOutOfFiles && source.contains($0.source.path) }
             .map { FilePath.relative($0.source.path, from: source.path) }
         let skipped: Set<String> = covered.dropFirst().reduce(covered[0]) { $0.intersection($1) }.union(inner)
         let tree = SourceTree(of: source, in: checkout.directory, skipping: skipped, checkout.folder)

@@ -37,7 +37,10 @@ struct ProjectSource: Sendable {
 
     func error(_ message: String) -> Diagnostic { Diagnostic(.error, at: position, path: keyPath, message) }
 
-    func contains(_ other: ProjectSource) -> Bool { other.path != path && FilePath.isInside(other.path, path) }
+    /// Whether a clean path lies below this one.
+    func contains(_ other: String) -> Bool {
+        other.utf8.dropFirst(path.utf8.count).first == UInt8(ascii: "/") && other.hasPrefix(path)
+    }
 
     /// Whether a path on a node may be this source in another checkout.
     func isSame(asCheckoutOf other: String) -> Bool {
