@@ -48,8 +48,6 @@ struct StackIntent {
         try await StackBuilds.run(source.builds, for: &specs, invocation)
         var snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
         let choices = try await StackProjectFiles.follow(source, &specs, &snapshot.state, invocation)
-        let showsAll: Bool = invocation.isOn("dry-run") || invocation.path.hasSuffix(" plan")
-        for choice in choices where choice.isNew || showsAll { invocation.console.complain(choice.line.printable) }
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)

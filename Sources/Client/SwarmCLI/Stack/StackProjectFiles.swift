@@ -36,7 +36,15 @@ enum StackProjectFiles {
         for warning in placement.warnings { invocation.console.complain("Warning: " + warning.printable) }
         specs = placement.specs
         try await readArchives(of: specs, into: &state, client)
+        for choice in placement.choices where isShown(choice, invocation) {
+            invocation.console.complain(choice.line.printable)
+        }
         return placement.choices
+    }
+
+    /// A plan names every choice, and a deployment the new ones. A quiet one names only those about data.
+    private static func isShown(_ choice: MountPlacement.Choice, _ invocation: Invocation) -> Bool {
+        StackPreflight.isPlan(invocation) || choice.isNew && (choice.choice != .files || !invocation.isOn("quiet"))
     }
 
     private static func ask(_ query: SourceQuery?, _ invocation: Invocation) async throws -> SourceReport {
