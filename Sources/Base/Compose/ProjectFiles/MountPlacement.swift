@@ -34,11 +34,11 @@ package struct MountPlacement {
         }
     }
 
-    /// This checkout has content for a volume that is filled already. It is an edit unless the secret holds the data.
+    /// This checkout has content for a volume that is filled already. It is an edit unless the secret holds it.
     package struct SeedCheck: Sendable {
         package var secret: ObjectID?
-        /// In Base64. It is nil for content that no secret could hold.
-        package var data: String?
+        /// The data in Base64, as checkouts with each usual umask would send it. None if no secret could hold it.
+        package var forms: [String]
         /// An error or a warning about the edit.
         package var complaint: Diagnostic
     }
@@ -200,9 +200,12 @@ package struct MountPlacement {
                 + "get. Add `:ro` to send it as files, or keep the volume as it is with \(MountChoice.volume.key)")
         // Compose on the same machine writes to a checkout's data.
         if facts.sign?.mayBeConfiguration == false { complaint.severity = .warning }
-        let parcel: SourceParcel? = try? packer(facts)?.seed(isFile: facts.isFile)
-        seedChecks.append(
-            SeedCheck(secret: seed?.id, data: parcel.map { Base64.string($0.bytes) }, complaint: complaint))
+        let forms: [String] = [nil, 0o022, 0o027, 0o077].compactMap { (umask: UInt32?) in
+            var packer: SourcePacker? = packer(facts)
+            packer?.umask = umask
+            return (try? packer?.seed(isFile: facts.isFile)).map { Base64.string($0.bytes) }
+        }
+        seedChecks.append(SeedCheck(secret: seed?.id, forms: forms.withoutRepeats, complaint: complaint))
     }
 
     // MARK: Bind mounts

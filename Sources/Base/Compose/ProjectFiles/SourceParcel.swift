@@ -15,6 +15,8 @@ struct SourcePacker {
     let source: ProjectSource
     let tree: SourceTree
     let checkout: Checkout
+    /// If set, the files count as made with this umask.
+    var umask: UInt32?
 
     /// A config with the public files, and a secret with the private ones.
     func files() throws(SwarmError) -> [SourceParcel] {
@@ -82,8 +84,9 @@ struct SourcePacker {
         var entry = TarEntry(name: item.name.isEmpty ? top : top + "/" + item.name, kind: .file)
         // A umask changes the rights of the group and of others, so they follow from the owner's.
         let own: UInt32 = item.entry.mode & 0o700
-        let isExact: Bool = checkout.isRestricted(item) || isData && item.entry.mode & 0o002 != 0
-        entry.mode = isExact ? item.entry.mode & 0o777 : own | (own & 0o500) >> 3 | (own & 0o500) >> 6
+        let open: UInt32 = own | (own & 0o500) >> 3 | (own & 0o500) >> 6
+        let isExact: Bool = umask == nil && (checkout.isRestricted(item) || isData && item.entry.mode & 0o002 != 0)
+        entry.mode = isExact ? item.entry.mode & 0o777 : open & ~(umask ?? 0)
         // Traefik refuses a store that others may read.
         if isData, Checkout.isCertificateStore(item.lastName) { entry.mode = 0o600 }
         if isExact || isData, checkout.hasOtherOwner(item) {

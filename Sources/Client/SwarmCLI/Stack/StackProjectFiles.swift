@@ -65,8 +65,11 @@ enum StackProjectFiles {
     {
         var found: [Diagnostic] = []
         for check in checks {
-            if let id = check.secret, let data = check.data, try await client.secret(id, holds: data).now { continue }
-            found.append(check.complaint)
+            var isSame: Bool = false
+            for data in check.forms where !isSame {
+                if let id = check.secret { isSame = try await client.secret(id, holds: data).now }
+            }
+            if !isSame { found.append(check.complaint) }
         }
         return found
     }

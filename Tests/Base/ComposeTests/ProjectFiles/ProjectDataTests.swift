@@ -116,9 +116,21 @@ import Testing
         let first = try checkout.place(service)
         checkout.state = first.deployed
         let checks = try checkout.place(service).seedChecks
-        #expect(checks.map(\.data) == first.specs.secrets.map(\.data))
+        #expect(checks.map(\.forms.first) == first.specs.secrets.map(\.data))
         #expect(checks.map(\.complaint.severity) == [.warning, .error])
         #expect(try checkout.choice("'./local.yml:/local.yml:ro'") == .files)
+    }
+
+    @Test(arguments: [(0o022, 0o077), (0o077, 0o002)] as [(UInt32, UInt32)])
+    func `another umask is no edit`(before: UInt32, after: UInt32) throws {
+        let service = "volumes: ['./local.yml:/local.yml']"
+        var (first, second) = (
+            FakeCheckout(["local.yml": "a"], umask: before), FakeCheckout(["local.yml": "a"], umask: after)
+        )
+        (first.ignored, second.ignored) = (["local.yml"], ["local.yml"])
+        let placed = try first.place(service)
+        second.state = placed.deployed
+        #expect(try second.place(service).seedChecks.first?.forms.contains(placed.specs.secrets[0].data ?? "") == true)
     }
 
     @Test func `data inside a mounted folder shows in its place`() throws {
