@@ -238,13 +238,15 @@ extension Checker {
         var result: [Value] = []
         for (index, item) in isDocker ? Array(items.enumerated()) : distinct(items, path) {
             let place = path.item(index)
+            let written: String = (item["source"] ?? item).string ?? ""
             if item.entries != nil {
                 if let mount = check(item, .object(FormShapes.mount), place) {
-                    result.append(resolvingSource(of: mount, place))
+                    result.append(resolvingSource(of: mount, written: written, place))
                 }
             } else if item.string != nil {
                 guard let item = check(item, .string, place) else { continue }
-                if let mount = shortMount(item, place) { result.append(resolvingSource(of: mount, place)) }
+                guard let mount = shortMount(item, place) else { continue }
+                result.append(resolvingSource(of: mount, written: written, place))
             } else {
                 mustBe(isDocker ? [.string] : [.string, .mapping], item, place)
             }
@@ -279,7 +281,9 @@ extension Checker {
     }
 
     /// Makes a bind mount's source absolute. A relative one keeps its spelling, by which it follows the stack.
-    private mutating func resolvingSource(of mount: Value, _ path: Path) -> Value {
+    ///
+    /// `written` begins with the source before interpolation, where `$PWD` is another way to write a relative path.
+    private mutating func resolvingSource(of mount: Value, written: String, _ path: Path) -> Value {
         let isBind: Bool = mount["type"]?.string == "bind"
         if let value = mount[OptionExtension.key]?["as"], interpolates {
             let place: Path = path.key(OptionExtension.key).key("as")
@@ -301,7 +305,10 @@ extension Checker {
                         + "write its absolute path on the nodes")
             }
             mount["source"] = make(FilePath.resolve(text, from: directory, home: home), source)
-            if !text.hasPrefix("/"), !text.hasPrefix("~") { mount["source"]?.spelling = text }
+            let isInCheckout: Bool =
+                ["$PWD/", "$PWD:", "${PWD}", "${PWD:"].contains(where: (written + ":").hasPrefix)
+                && usedVariables.contains("PWD") && !isUploaded
+            if isInCheckout || !text.hasPrefix("/") && !text.hasPrefix("~") { mount["source"]?.spelling = text }
         }
         return mount
     }

@@ -13,7 +13,7 @@ enum DataSign: Equatable {
         case .socket: "has a socket, a pipe or a device"
         case .ignoredFolder, .ignoredFile: "is ignored by git"
         case .imageVolume: "fills a VOLUME of the image"
-        case .name: "is named like data, and git does not track it"
+        case .name: "is named like data, and is not in git"
         }
     }
 
@@ -26,8 +26,9 @@ struct Checkout {
     private static let dataNames: Set<String> = [
         "db", "database", "state", "store", "storage", "uploads", "logs", "cache", "backups",
     ]
+    private static let certbotFolders: [String] = ["archive", "live", "renewal"]
     private static let privateEndings: [String] = [".key", ".p12", ".pfx", ".jks", ".keystore", "htpasswd", ".netrc"]
-    private static let keyMark: [UInt8] = Array("PRIVATE KEY".utf8)
+    private static let keyMark: [UInt8] = Array(" PRIVATE KEY".utf8)
     private static let keyFileBytesMax: Int = 64 << 10
 
     let folder: any ProjectFolder
@@ -62,6 +63,7 @@ struct Checkout {
         let isFile: Bool = tree.top?.kind == .file
         if content.contains(where: { $0.entry.kind == .special }) { return .socket }
         if content.contains(where: { Self.isCertificateStore($0.lastName) }) { return .certificates }
+        if Set(tree.items.map(\.lastName)).isSuperset(of: Self.certbotFolders) { return .certificates }
         if holdsDatabase(tree) { return .database }
         if case .unreadable = tree.obstacle, tree.items.contains(where: hasOtherOwner) { return .otherOwner }
         if content.contains(where: hasOtherOwner) { return .otherOwner }
@@ -71,7 +73,8 @@ struct Checkout {
         let isSettings: Bool = source.uses.allSatisfy { use in
             ["initdb", "conf", "/etc/"].contains(where: use.target.contains)
         }
-        let isNamed: Bool = name.hasSuffix("data") || Self.dataNames.contains(name)
+        let isNamed: Bool =
+            name.hasSuffix("data") && !["testdata", "metadata"].contains(name) || Self.dataNames.contains(name)
         return !isFile && isNamed && !isSettings && !content.contains(where: isTracked) ? .name : nil
     }
 
@@ -93,20 +96,28 @@ struct Checkout {
         item.entry.mode & 0o004 == 0 && (stackFile.mode & 0o044 & ~item.entry.mode != 0 || !isTracked(item))
     }
 
-    /// In a folder that git ignores as a whole, such as a built site, being ignored says nothing of a file.
-    func isPrivate(_ item: SourceTree.Item, content: [UInt8], in tree: SourceTree) -> Bool {
+    /// What git ignores may hold passwords. A whole ignored folder that no secret can hold is taken for a built site.
+    func hidesIgnoredFiles(of tree: SourceTree) -> Bool {
+        let sizeBytes: Int64 = tree.sizeBytes.saturatingAdd(Int64(tree.items.count + 2) * 1024)
+        return tree.top?.kind == .file || sizeBytes < StackLimits.secretBytesMax
+            || !tree.items.prefix(1).allSatisfy(isIgnored)
+    }
+
+    func isPrivate(_ item: SourceTree.Item, content: [UInt8], ifIgnored: Bool) -> Bool {
         if isRestricted(item) { return true }
-        guard item.entry.kind == .file else { return false }
-        if isIgnored(item), item.name.isEmpty || !isIgnored(tree.items[0]) { return true }
-        return privateFiles.contains(item.path) || Self.isPrivate(name: item.lastName, content: content)
+        guard item.entry.kind == .file else { return item.entry.kind == .folder && item.lastName == "secrets" }
+        return ifIgnored && isIgnored(item) || privateFiles.contains(item.path)
+            || Self.isPrivate(name: item.lastName, content: content)
     }
 
     /// Whether a file has variables, passwords or a key, as far as its name and content tell.
     static func isPrivate(name: String, content: [UInt8]) -> Bool {
         if UploadedFiles.holdsVariables(name) || isCertificateStore(name) { return true }
         if privateEndings.contains(where: name.hasSuffix) { return true }
-        return content.count <= keyFileBytesMax
-            && (content.starts(with: "-----".utf8) || name.hasSuffix(".pem") || name.hasSuffix(".json"))
+        guard content.count <= keyFileBytesMax else { return false }
+        // PEM has five dashes in a row, so every fourth byte finds two of them. Most files need no further search.
+        let dash: UInt8 = UInt8(ascii: "-")
+        return stride(from: 1, to: content.count, by: 4).contains { content[$0] == dash && content[$0 - 1] == dash }
             && content.firstRange(of: keyMark) != nil
     }
 }

@@ -55,7 +55,18 @@ struct ProjectVolumeMount {
     var seedConfig: String?
     var seedSecret: String?
 
-    var path: String? { mount.volumeOptions?.labels?[StackLabel.projectPath] }
+    /// The source's relative path.
+    var path: String? {
+        let root: String? = mount.volumeOptions?.labels?[StackLabel.projectPath]
+        return mount.projectSubfolder.flatMap { folder in root.map { FilePath.join($0, folder) } } ?? root
+    }
+
+    /// The mount of a folder inside this one.
+    func subfolder(_ name: String) -> ProjectVolumeMount {
+        var inner: ProjectVolumeMount = self
+        inner.mount.volumeOptions?.subpath = "./" + FilePath.join(mount.projectSubfolder ?? ".", name)
+        return inner
+    }
 
     static func all(of service: ServiceSpec) -> [ProjectVolumeMount] {
         guard let container = service.taskTemplate.containerSpec else { return [] }

@@ -15,6 +15,8 @@ package struct MountPlacement {
         package var object: String
         /// Whether the deployed services have another choice, or none.
         package var isNew: Bool
+        /// Whether the mount lacks `:ro`, and no key has made the choice.
+        var isWritable: Bool
 
         enum CodingKeys: String, CodingKey {
             case service = "Service", source = "Source", target = "Target", choice = "As", reason = "Reason"
@@ -28,9 +30,13 @@ package struct MountPlacement {
                 case .volume: "is the volume \(object)"
                 case .bind: "is a bind mount of \(object)"
                 }
-            let isChosen: Bool = !isNew && choice == .bind
-            return "Mount \(source) at \(target) of \(service) \(result), because \(reason)"
-                + (isChosen ? ". `x-swarmd: {as: files}` or `{as: volume}` converts it" : "")
+            let remedy: String =
+                switch choice {
+                case .files where isWritable: ". If tasks write there, give it \(MountChoice.volume.key)"
+                case .bind where !isNew: ". \(MountChoice.files.key) or `{as: volume}` converts it"
+                default: ""
+                }
+            return "Mount \(source) at \(target) of \(service) \(result), because \(reason)" + remedy
         }
     }
 
@@ -52,6 +58,8 @@ package struct MountPlacement {
     private let report: SourceReport
     private let nodes: [Node]
     private let places: [String: Int]
+    /// By the source's path.
+    private var volumes: [String: ProjectVolumeMount] = [:]
 
     package init(
         _ mounts: ProjectMounts, in specs: StackSpecs, over state: StackState, report: SourceReport, nodes: [Node]
@@ -71,7 +79,7 @@ package struct MountPlacement {
             do throws(SwarmError) {
                 let verdict: SourceJudge.Verdict = try judge.verdict(inside: outer)
                 verdicts.append((facts.source, verdict))
-                try place(facts, verdict, isInBind: outer?.verdict.choice == .bind)
+                try place(facts, verdict, inside: outer?.source.path, isInBind: outer?.verdict.choice == .bind)
             } catch { errors.append(facts.source.error(error.message)) }
         }
         guard errors.isEmpty else { throw StackFileErrors(errors) }
@@ -79,19 +87,34 @@ package struct MountPlacement {
         self.specs.configs.sort { $0.name < $1.name }
     }
 
-    private mutating func place(_ facts: SourceFacts, _ verdict: SourceJudge.Verdict, isInBind: Bool) throws(SwarmError)
-    {
+    /// `outer` is the path of the nearest source around this one.
+    private mutating func place(
+        _ facts: SourceFacts, _ verdict: SourceJudge.Verdict, inside outer: String?, isInBind: Bool
+    ) throws(SwarmError) {
         let name: String = facts.source.objectName(in: mounts.stack)
-        // The folder around it brings the same files along, or the same folder of the node.
-        let isInOuter: Bool = verdict.choice == .files && !facts.staysOutOfFiles || verdict.choice == .bind && isInBind
+        let around: ProjectVolumeMount? = outer.flatMap { volumes[$0] }
+        var volume: ProjectVolumeMount?
+        if verdict.isSubfolder, let outer, let around {
+            volume = around.subfolder(FilePath.relative(facts.source.path, from: outer))
+            noteEdit(of: facts, seed: nil, volume: around.mount.source ?? name)
+        } else if verdict.choice == .volume {
+            volume = try self.volume(for: facts, named: name)
+        }
+        volumes[facts.source.path] = volume
+        // The mount of the folder around it shows the same.
+        let isInOuter: Bool =
+            switch verdict.choice {
+            case .files: !facts.staysOutOfFiles || around != nil || isInBind
+            case .volume: volume?.mount.source == around?.mount.source
+            case .bind: isInBind
+            }
         let uses: [ProjectSource.Use] = facts.source.uses.filter { !$0.isImplied || !isInOuter }
         guard !uses.isEmpty else { return }
-        var object: String = name
+        var object: String = volume?.mount.source ?? name
         switch verdict.choice {
         case .files: try send(facts, as: name, to: uses)
         case .volume:
-            let volume: ProjectVolumeMount = try volume(for: facts, named: name)
-            for use in uses { edit(use) { volume.put(at: use.target, isReadOnly: use.isReadOnly, in: &$0) } }
+            for use in uses { edit(use) { volume?.put(at: use.target, isReadOnly: use.isReadOnly, in: &$0) } }
         case .bind:
             let path: String = verdict.path ?? facts.source.path
             guard !mounts.checkout.folder.isUpload || !FilePath.isInside(path, mounts.checkout.directory) else {
@@ -100,6 +123,11 @@ package struct MountPlacement {
             }
             let hosts: Set<String> = Set(
                 uses.compactMap { bind(path, for: $0, of: facts, on: verdict.node, creates: isInBind) })
+            if path != facts.source.path, facts.hasContent, !facts.looksLikeData {
+                warnings.append(
+                    "\(facts.source.shown) of this checkout is not used, because it is deployed as a bind "
+                        + "mount of \(path), which tasks may write to. \(MountChoice.files.key) sends it instead")
+            }
             object = path + (hosts.isEmpty ? "" : " on " + hosts.sorted().joined(separator: ", "))
         }
         let isNew: Bool =
@@ -110,7 +138,8 @@ package struct MountPlacement {
         choices += uses.map {
             Choice(
                 service: $0.service, source: facts.source.shown, target: $0.target, choice: verdict.choice,
-                reason: verdict.reason, object: object, isNew: isNew)
+                reason: verdict.reason, object: object, isNew: isNew,
+                isWritable: !$0.isReadOnly && facts.source.asked == nil)
         }
     }
 
@@ -187,6 +216,11 @@ package struct MountPlacement {
                 "\(facts.source.shown) starts as an empty volume, although \(names) could not be asked for data at "
                     + "\(facts.source.path). If it is there, use \(MountChoice.bind.key)")
         }
+        if facts.source.relative.hasPrefix(".."), facts.source.asked == nil {
+            warnings.append(
+                "\(facts.source.shown) becomes a volume of this stack alone. To share it with another stack, use "
+                    + "a named volume in both")
+        }
         guard let seed = try packer(facts)?.seed(isFile: facts.isFile) else { return volume }
         try add(seed, named: name, labels: labels(facts.source))
         if seed.isSecret { volume.seedSecret = name } else { volume.seedConfig = name }
@@ -199,7 +233,8 @@ package struct MountPlacement {
             "\(facts.source.shown) has content that the volume \(volume) was not filled with, and that no task would "
                 + "get. Add `:ro` to send it as files, or keep the volume as it is with \(MountChoice.volume.key)")
         // Compose on the same machine writes to a checkout's data.
-        if facts.sign?.mayBeConfiguration == false { complaint.severity = .warning }
+        let wasCopied: Bool = facts.sign == .name && seed != nil
+        if facts.sign?.mayBeConfiguration == false, !wasCopied { complaint.severity = .warning }
         let forms: [String] = [nil, 0o022, 0o027, 0o077].compactMap { (umask: UInt32?) in
             var packer: SourcePacker? = packer(facts)
             packer?.umask = umask

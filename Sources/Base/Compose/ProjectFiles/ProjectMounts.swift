@@ -100,10 +100,12 @@ package struct ProjectMounts {
             switch own.deployed {
             case .volume: continue
             case .files where own.source.asked == nil: continue
-            case nil where own.source.asked == nil && !own.isWritable && !own.isMissing && own.sign != .socket: continue
+            case nil where own.source.asked == nil && !own.isWritable && own.hasContent && own.sign != .socket: continue
             default: break
             }
-            query.paths.append(own.source.path)
+            // An upload's paths are made up.
+            if !checkout.folder.isUpload { query.paths.append(own.source.path) }
+            if case .bind(let path) = own.deployed { query.paths.append(path) }
             query.volumes.append(own.source.objectName(in: stack))
             guard own.hasContent, !own.isFile else { continue }
             query.images += specs.services.map(\.spec).filter { spec in
@@ -112,7 +114,7 @@ package struct ProjectMounts {
             .compactMap(\.taskTemplate.containerSpec?.image)
         }
         query.images = query.images.withoutRepeats
-        return query.paths.isEmpty ? nil : query
+        return query.volumes.isEmpty ? nil : query
     }
 
     /// Whether the choices depend on the swarm's nodes.

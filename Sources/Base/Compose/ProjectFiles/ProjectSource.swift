@@ -26,6 +26,8 @@ struct ProjectSource: Sendable {
     let relative: String
     var uses: [Use] = []
     var asked: MountChoice?
+    /// A mount has `create_host_path: false`.
+    var mustExist: Bool = false
     /// The place of its first mount.
     let position: Position
     let keyPath: String
@@ -85,6 +87,7 @@ extension Project {
                                 + "its mounts share one choice, so keep one of the keys"))
                 }
                 source.asked = source.asked ?? asked
+                if mount["bind"]?["create_host_path"]?.bool == false { source.mustExist = true }
                 source.uses.append(
                     ProjectSource.Use(
                         service: name, target: mount["target"]?.string ?? "",

@@ -33,20 +33,23 @@ struct SourceFacts {
     /// The user has added `:ro` to what was taken for data.
     var returnsToFiles: Bool {
         guard case .volume(let volume) = deployed else { return false }
-        return volume.mount.readOnly != true && hasContent && !isWritable && sign?.mayBeConfiguration != false
+        return volume.mount.readOnly != true && hasContent && !isWritable
             && source.uses.contains { ContainerPath.normalized($0.target) == volume.mount.mountPoint }
     }
 
-    /// For a missing source, it tells a file from a folder by the names on both sides.
-    var isFile: Bool {
-        if let top = tree?.top { return top.kind == .file }
-        func hasExtension(_ path: String) -> Bool {
+    var isFile: Bool { tree?.top.map { $0.kind == .file } ?? isNamedLikeFile }
+
+    /// Whether the names on both sides are those of a file.
+    var isNamedLikeFile: Bool {
+        func isFileName(_ path: String) -> Bool {
             let parts: [Substring] = FilePath.lastName(of: path).split(separator: ".", omittingEmptySubsequences: false)
-            guard parts.count > 1, let last = parts.last, last != "d" else { return false }
-            return parts[0].isEmpty && parts.count == 2
-                ? ["env", "htpasswd"].contains(last) : last.count <= 7 && last.first?.isLetter == true
+            guard parts.count > 1, let last = parts.last else {
+                return parts.first.map { $0.first?.isUppercase == true && $0.hasSuffix("file") } == true
+            }
+            if parts[0].isEmpty, parts.count == 2 { return ["env", "htpasswd"].contains(last) }
+            return last.count <= 7 && last.first?.isLetter == true && !["d", "com", "org", "net", "io"].contains(last)
         }
-        return hasExtension(source.path) && source.uses.contains { hasExtension($0.target) }
+        return isFileName(source.path) && source.uses.contains { isFileName($0.target) }
     }
 }
 
@@ -58,6 +61,9 @@ struct SourceJudge {
         /// For a bind mount: its path, and the node that has it unless all do.
         var path: String?
         var node: String?
+        /// For a volume: whether it has data already, and whether the source is a folder of the outer one's.
+        var isFilled: Bool = false
+        var isSubfolder: Bool = false
     }
 
     let facts: SourceFacts
@@ -72,6 +78,17 @@ struct SourceJudge {
 
     /// `outer` is the verdict of the nearest source around this one.
     func verdict(inside outer: (source: ProjectSource, verdict: Verdict)?) throws(SwarmError) -> Verdict {
+        var verdict: Verdict = try choose(inside: outer)
+        guard verdict.choice == .volume else { return verdict }
+        verdict.isFilled = report.volumes.contains(source.objectName(in: stack))
+        if case .volume = facts.deployed { verdict.isFilled = true }
+        // A volume of its own would hide what the outer one has there.
+        verdict.isSubfolder = !verdict.isFilled && outer?.verdict.isFilled == true
+        verdict.isFilled = verdict.isFilled || verdict.isSubfolder
+        return verdict
+    }
+
+    private func choose(inside outer: (source: ProjectSource, verdict: Verdict)?) throws(SwarmError) -> Verdict {
         if let asked = source.asked {
             if asked == .files, facts.isMissing { throw missing }
             var verdict = Verdict(choice: asked, reason: "the stack file says so")
@@ -79,7 +96,7 @@ struct SourceJudge {
             return verdict
         }
         if let verdict = try asDeployed() { return verdict }
-        guard facts.isWritable || facts.isMissing else {
+        guard facts.isWritable || !facts.hasContent else {
             if facts.tree?.top?.kind == .special, let verdict = try onNode("it is a socket or a device") {
                 return verdict
             }
@@ -87,6 +104,9 @@ struct SourceJudge {
         }
         if report.volumes.contains(source.objectName(in: stack)) {
             return Verdict(choice: .volume, reason: "that volume has data from an earlier deployment")
+        }
+        if let outer, outer.verdict.isFilled, facts.looksLikeData || !facts.hasContent {
+            return Verdict(choice: .volume, reason: "it lies in \(outer.source.shown)")
         }
         if let place = report.written.first(where: { $0.path == source.path })
             ?? report.written.first(where: { facts.looksLikeData && source.isSame(asCheckoutOf: $0.path) }),
@@ -115,17 +135,32 @@ struct SourceJudge {
             if path == source.path || facts.looksLikeData || facts.isMissing {
                 return Verdict(choice: .bind, reason: reason, path: path)
             }
+            let isWritten: Bool = facts.isWritable && report.written.contains { $0.path == path }
             // The nodes may get each release of the project in a folder of its own.
-            guard report.present.contains(where: { $0.path == source.path }) else { return nil }
-            return Verdict(choice: .bind, reason: reason, path: source.path)
+            if !isWritten, report.present.contains(where: { $0.path == source.path }) {
+                return Verdict(choice: .bind, reason: reason, path: source.path)
+            }
+            let mayExist: Bool = !report.silent.isEmpty || report.present.contains { $0.path == path }
+            guard isWritten || facts.isWritable && mayExist else { return nil }
+            return Verdict(choice: .bind, reason: reason, path: path)
         case nil: return nil
         }
     }
 
     private func withoutContent() throws(SwarmError) -> Verdict {
         if let verdict = try onNode("a node has files at that path") { return verdict }
-        guard facts.isMissing else { return Verdict(choice: .volume, reason: "it is empty") }
-        guard facts.isWritable, !facts.isFile || Checkout.isCertificateStore(source.name) else { throw missing }
+        if facts.isNamedLikeFile, facts.tree?.top?.kind == .folder, facts.tree?.items.count == 1 {
+            throw SwarmError(
+                .failedPrecondition,
+                "\(source.shown) is an empty folder, as Docker makes one for a missing file. Put the file there, "
+                    + "or give the mount \(MountChoice.volume.key)")
+        }
+        guard facts.isMissing else {
+            return Verdict(choice: facts.isWritable ? .volume : .files, reason: "it is empty")
+        }
+        guard facts.isWritable, !source.mustExist, !facts.isFile || Checkout.isCertificateStore(source.name) else {
+            throw missing
+        }
         return Verdict(choice: .volume, reason: "it does not exist yet")
     }
 
@@ -141,7 +176,7 @@ struct SourceJudge {
         }
         let fits: Bool = tree.obstacle == nil && tree.sizeBytes < StackLimits.secretBytesMax
         if !(isMovable && isOnlyHere && fits), let verdict = try onNode(reason) { return verdict }
-        guard isMovable || facts.isFile || sign == .name || sign == .imageVolume else {
+        guard isMovable || facts.isFile || [.name, .imageVolume, .certificates].contains(sign) else {
             throw SwarmError(
                 .failedPrecondition,
                 "\(source.shown) looks like data, because \(reason), and no node is known to have it. Move it away to "

@@ -24,11 +24,13 @@ struct SourcePacker {
         var (open, closed): ([UInt8], [UInt8]) = ([], [])
         var (closedFolders, closedAbove): (Set<String>, Set<String>) = ([], [])
         var folders: [String: TarEntry] = [:]
+        let hidesIgnored: Bool = checkout.hidesIgnoredFiles(of: tree)
         for item in tree.items {
             let content: [UInt8] = try content(of: item)
             let entry: TarEntry = entry(for: item, sizeBytes: content.count, isData: false)
             let parent: String = FilePath.directory(of: entry.name)
-            let isPrivate: Bool = closedFolders.contains(parent) || checkout.isPrivate(item, content: content, in: tree)
+            let isPrivate: Bool =
+                closedFolders.contains(parent) || checkout.isPrivate(item, content: content, ifIgnored: hidesIgnored)
             if item.name.isEmpty, !content.isEmpty, entry.mode & 0o004 != 0 {
                 return [try checked(SourceParcel(bytes: content, isSecret: isPrivate, plainMode: entry.mode))]
             }

@@ -17,6 +17,12 @@ extension Driver {
 extension Mount {
     /// Whether it mounts a volume that stands for a path in a project's folder.
     package var isProjectVolume: Bool { volumeOptions?.labels?[StackLabel.projectPath] != nil }
+
+    /// The folder inside such a volume that it mounts, which the node creates. The subpath of a file has no `./`.
+    package var projectSubfolder: String? {
+        guard isProjectVolume, let path = volumeOptions?.subpath, path.hasPrefix("./") else { return nil }
+        return String(path.dropFirst(2))
+    }
 }
 
 /// Tells the files that only keep a folder in git from a folder's content.

@@ -48,9 +48,7 @@ enum StackProjectFiles {
     }
 
     private static func ask(_ query: SourceQuery?, _ invocation: Invocation) async throws -> SourceReport {
-        guard var query else { return SourceReport() }
-        // An upload's paths are made up.
-        if invocation.hosted != nil { query.paths = [] }
+        guard let query else { return SourceReport() }
         do throws(SwarmError) {
             return try EngineClient.decode(await invocation.client.post("/swarmd/mounts/sources", body: query))
         } catch {

@@ -164,11 +164,13 @@ extension Workspace {
         return mounts(of: name, task, of: service).allSatisfy { $0.sidecar != nil }
     }
 
-    /// Replicas that only read a volume may have been placed before its writer.
+    /// Tasks that only read a volume may have been placed before its writer. A single one may read a copy that a user
+    /// has filled, unless the volume stands for a project's path.
     private func readsEmptyTwin(of name: String, _ task: SwarmTask, of service: Service) -> Bool {
-        guard service.volumeSharing == .together, let record = store.volumes[name], record.node != task.nodeID,
-            store.isBinding(record)
-        else { return false }
+        guard let record = store.volumes[name], record.node != task.nodeID else { return false }
+        let isOfProject: Bool =
+            task.spec.containerSpec?.mounts?.contains { $0.source == name && $0.isProjectVolume } == true
+        guard service.volumeSharing == .together || isOfProject, store.isBinding(record) else { return false }
         return !mounts(of: name, task, of: service).contains(where: \.isWritable)
             && !store.isKeptApart(service, from: record)
     }

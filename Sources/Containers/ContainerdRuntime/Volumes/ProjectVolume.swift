@@ -19,11 +19,26 @@ struct ProjectVolume: Sendable {
                         try OpenDirectory(path: archive.isFolder ? archive.path : archive.directory)
                     }
             }
+            try makeSubfolder(in: folder)
             if mount.readOnly != true, mount.volumeOptions?.subpath == nil { try handOver(folder, image: image) }
         } catch {
             throw SwarmError(
                 error.number == ENOSPC ? .resourceExhausted : .failedPrecondition,
                 "failed to prepare volume \(volume.name) for \(mount.mountPoint): \(error)")
+        }
+    }
+
+    /// A new folder gets the owner and the mode of the one around it.
+    private func makeSubfolder(in root: OpenDirectory) throws(FileError) {
+        var folder = root
+        for name in ContainerTree.parts(of: mount.projectSubfolder ?? "").map({ FileName($0) }) {
+            guard name != FileName("..") else { return }
+            if try folder.status(of: name) == nil {
+                let made = try folder.makeDirectory(name)
+                try MetadataCopy(isBestEffort: false).copy(from: folder.descriptor, to: made.descriptor, name: name)
+            }
+            guard try folder.status(of: name)?.isDirectory == true else { return }
+            folder = try folder.directory(name)
         }
     }
 

@@ -84,7 +84,8 @@ struct FakeCheckout: ProjectFolder {
         var own = self
         let lines = zip(["web", "other"], services).map { "  \($0): {image: busybox, \($1)}\n" }
         own.add("stack.yml", "services:\n" + lines.joined())
-        let project = try StackLoader.load(["stack.yml"], StackOptions(workingDirectory: directory), from: own)
+        let project = try StackLoader.load(
+            ["stack.yml"], StackOptions(workingDirectory: directory, environment: ["PWD": directory]), from: own)
         let specs = try project.specs(stack: "st", from: own)
         let mounts = try #require(try ProjectMounts(of: project, specs, over: state, in: own))
         let asked = mounts.query(for: specs) == nil ? SourceReport() : report

@@ -39,10 +39,14 @@ import Testing
     }
 
     @Test func `a missing file is refused, unless it is an ACME store`() throws {
-        for mount in ["./app.conf:/etc/app.conf", "./.env:/app/.env", "./certs:/certs:ro"] {
+        for mount in [
+            "./app.conf:/etc/app.conf", "./.env:/app/.env", "./certs:/certs:ro", "./Caddyfile:/etc/Caddyfile",
+        ] {
             #expect(FakeCheckout().refusal("volumes: ['\(mount)']").contains("does not exist in this checkout"))
         }
-        for mount in ["./acme.json:/acme.json", "./conf.d:/etc/conf.d", "./example.com:/www", "./.cache:/root/.cache"] {
+        for mount in [
+            "./acme.json:/acme.json", "./conf.d:/etc/conf.d", "./example.com:/www/example.com", "./.cache:/root/.cache",
+        ] {
             #expect(try FakeCheckout().choice("'\(mount)'") == .volume)
         }
     }
@@ -144,6 +148,57 @@ import Testing
         checkout = FakeCheckout(["app/main.py": "a"])
         checkout.state = placed.deployed
         #expect(try checkout.place(services.0, services.1).mounts == placed.mounts)
+    }
+
+    @Test func `a new mount inside a deployed volume is a folder of that volume`() throws {
+        var checkout = FakeCheckout()
+        checkout.state = try checkout.place(Self.data).deployed
+        for _ in 0..<2 {
+            let placed = try checkout.place("volumes: ['./data/uploads:/www:ro']", Self.data)
+            let mounts = placed.specs.services.flatMap { $0.spec.taskTemplate.containerSpec?.mounts ?? [] }
+            #expect(mounts.map(\.source) == ["st_project.data", "st_project.data"])
+            #expect(mounts.map(\.projectSubfolder) == [nil, "uploads"])
+            checkout.state = placed.deployed
+        }
+    }
+
+    @Test func `a writable bind mount of tracked files keeps its path, and says so`() throws {
+        var checkout = FakeCheckout(["conf/a": "a"], in: "/ci/7")
+        checkout.state = bound("/p/conf")
+        checkout.report.present = [SourceReport.Place(path: "/p/conf", node: "n1")]
+        let placed = try checkout.place("volumes: [./conf:/data]")
+        #expect(placed.mounts == ["/data=/p/conf"] && placed.warnings.first?.contains("is not used") == true)
+        checkout.hold("conf", on: "n1")
+        #expect(try checkout.place("volumes: [./conf:/data]").mounts == ["/data=/ci/7/conf"])
+        checkout.report.written = [SourceReport.Place(path: "/p/conf", node: "n1")]
+        #expect(try checkout.place("volumes: [./conf:/data]").mounts == ["/data=/p/conf"])
+    }
+
+    @Test func `a folder that was copied for its name takes an edit only as files`() throws {
+        var checkout = FakeCheckout(["data/index.html": "a"])
+        checkout.state = try checkout.place(Self.data).deployed
+        #expect(try checkout.place(Self.data).seedChecks.map(\.complaint.severity) == [.error])
+        #expect(try checkout.choice("./data:/data:ro") == .files)
+    }
+
+    @Test func `certbot's store is data`() throws {
+        let checkout = FakeCheckout(["le/archive/a/cert1.pem": "a", "le/live/README": "b", "le/renewal/a.conf": "c"])
+        #expect(try checkout.choice("./le:/etc/letsencrypt") == .volume)
+    }
+
+    @Test func `a path that must exist, and a folder in a file's place, are refused`() {
+        var checkout = FakeCheckout()
+        checkout.add("acme.json", .folder)
+        #expect(checkout.refusal("volumes: [./acme.json:/acme.json]").contains("is an empty folder"))
+        let mount = "{type: bind, source: ./db, target: /db, bind: {create_host_path: false}}"
+        #expect(checkout.refusal("volumes: [\(mount)]").contains("does not exist"))
+    }
+
+    @Test func `a reader finds the volume of a removed stack`() throws {
+        var checkout = FakeCheckout(["site/.gitkeep": ""])
+        #expect(try checkout.choice("./site:/site:ro") == .files)
+        checkout.report.volumes = ["st_project.site"]
+        #expect(try checkout.choice("./site:/site:ro") == .volume)
     }
 
     @Test func `a folder at an image's volume is data`() throws {

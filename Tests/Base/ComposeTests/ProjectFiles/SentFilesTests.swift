@@ -63,6 +63,23 @@ import Testing
             ])
     }
 
+    @Test func `an ignored folder is private, unless it is as large as a built site`() throws {
+        var checkout = FakeCheckout(["keys/password": "a", "dist/app.js": String(repeating: "a", count: 600 << 10)])
+        checkout.ignored = ["keys", "dist"]
+        let specs = try checkout.place("volumes: ['./keys:/keys:ro', './dist:/dist:ro']").specs
+        #expect(specs.secrets.map(\.name) == ["st_project.keys"])
+        #expect(try specs.configs.map { try listing($0.data) } == [["dist 755", "dist/app.js 644"], ["keys 755"]])
+    }
+
+    @Test(arguments: 0..<5) func `a key is found anywhere in a file`(offset: Int) {
+        let text = String(repeating: "\n", count: offset) + "-----BEGIN EC PRIVATE KEY"
+        #expect(Checkout.isPrivate(name: "tls.crt", content: Array(text.utf8)))
+    }
+
+    @Test(arguments: ["$PWD", "${PWD}"]) func `a path from the working directory is relative`(start: String) throws {
+        #expect(try FakeCheckout(["a.conf": "a"]).choice("'\(start)/a.conf:/a.conf'") == .files)
+    }
+
     @Test func `a link stays within its folder, and is followed within the project`() throws {
         var checkout = FakeCheckout(["conf/a": "a", "shared/b": "b"])
         checkout.add("conf/near", .link("a"))

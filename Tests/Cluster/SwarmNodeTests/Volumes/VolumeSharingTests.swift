@@ -22,6 +22,22 @@ import Testing
         #expect(swarm.counts("web").max() == 3)
     }
 
+    @Test mutating func `a single reader of a project's volume goes to a writer that started elsewhere`() throws {
+        func mount(_ spec: inout ServiceSpec, isReadOnly: Bool) {
+            spec.mount("data")
+            spec.taskTemplate.containerSpec?.mounts?[0].readOnly = isReadOnly
+            spec.taskTemplate.containerSpec?.mounts?[0].volumeOptions = VolumeOptions(
+                labels: [StackLabel.projectPath: "data"])
+        }
+        try swarm.create("static", 1) { mount(&$0, isReadOnly: true) }
+        let first = try #require(swarm.nodes("static").first)
+        try swarm.create("web", 1) {
+            mount(&$0, isReadOnly: false)
+            $0.taskTemplate.placement = Placement(constraints: ["node.id!=" + first])
+        }
+        #expect(swarm.nodes("web") != [first] && swarm.nodes("static") == swarm.nodes("web"))
+    }
+
     @Test mutating func `replicas that avoid another user of their volume are spread`() throws {
         try swarm.create("first", 1) { $0.mount("data") }
         try swarm.create("web", 2, ["placement.avoid": "first"]) { $0.mount("data") }
