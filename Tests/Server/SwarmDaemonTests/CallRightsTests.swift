@@ -42,7 +42,7 @@ struct CallRightsTests {
                 "usage.counters", "volumes.compare", "volumes.discard", "volumes.list", "volumes.wake",
                 "image-supply", "image-tag", "image-tag-note",
                 "image-presence", "webhook-backlog", "webhook-progress", "edge.problems",
-                "paths.listen", "paths.send", "volumes.mounts",
+                "paths.listen", "paths.send", "volumes.mounts", "volumes.paths",
             ].map { "nodes." + $0 })
     private static let slow: Set = [
         "images.read", "nodes.backups.list", "nodes.stream", "nodes.volumes.discard", "nodes.volumes.list", "task.logs",

@@ -37,7 +37,7 @@ package enum StackVersions {
         var configs: [String: String] = [:]
         for (index, spec) in specs.configs.enumerated() {
             let versions = self.configs(of: spec.name, specs.namespace, state)
-            let same = versions.last { $0.spec.data == spec.data && $0.spec.templating == spec.templating }
+            let same = versions.last { spec.hasContent(of: $0.spec) }
             let name = name(spec.name, same?.spec.name, versions.map(\.spec.name), &taken)
             configs[spec.name] = name
             if name != spec.name { resolved.configs[index].labels?[StackLabel.versionOf] = spec.name }
@@ -115,6 +115,15 @@ package enum StackVersions {
         if let name = container?.privileges?.credentialSpec?.config, let object = configs[name] {
             spec.taskTemplate.containerSpec?.privileges?.credentialSpec?.config = object
         }
+    }
+}
+
+extension ConfigSpec {
+    /// A list has no data of archives, so their digests decide.
+    func hasContent(of other: ConfigSpec) -> Bool {
+        guard templating == other.templating else { return false }
+        guard templating == .archive, let digest = labels?[StackLabel.digest] else { return data == other.data }
+        return digest == other.labels?[StackLabel.digest]
     }
 }
 

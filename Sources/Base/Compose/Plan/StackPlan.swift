@@ -188,7 +188,9 @@ extension StackPlan {
                 continue
             }
             let fields = Self.fields(kind, from: before, to: spec).filter {
-                !$0.path.hasPrefix("Labels") && $0.path != "Name"
+                // An archive's earlier data is not listed.
+                let isArchive = labels(spec)?[StackLabel.digest] != nil
+                return !$0.path.hasPrefix("Labels") && $0.path != "Name" && !(isArchive && $0.path == "Data")
             }
             changes.append(
                 Change(kind: kind, name: base, action: .replace, fields: fields, object: name(spec)))

@@ -57,13 +57,17 @@ package struct MountPlacement {
     private let state: StackState
     private let report: SourceReport
     private let nodes: [Node]
+    private let digest: ([UInt8]) -> String
     private let places: [String: Int]
     /// By the source's path.
     private var volumes: [String: ProjectVolumeMount] = [:]
 
+    /// `digest` is a cryptographic hash.
     package init(
-        _ mounts: ProjectMounts, in specs: StackSpecs, over state: StackState, report: SourceReport, nodes: [Node]
+        _ mounts: ProjectMounts, in specs: StackSpecs, over state: StackState, report: SourceReport, nodes: [Node],
+        digest: @escaping ([UInt8]) -> String
     ) throws(StackFileErrors) {
+        self.digest = digest
         (self.mounts, self.specs, self.state, self.report, self.nodes) = (mounts, specs, state, report, nodes)
         places = Dictionary(specs.services.enumerated().map { ($1.spec.name, $0) }) { first, _ in first }
         var verdicts: [(source: ProjectSource, verdict: SourceJudge.Verdict)] = []
@@ -179,12 +183,18 @@ package struct MountPlacement {
         do { try NameRule.checkFile(name) } catch {
             throw SwarmError(.invalidArgument, "the stack's name is too long for an object that holds it: shorten it")
         }
-        let (data, driver): (String, Driver?) = (Base64.string(parcel.bytes), parcel.plainMode == nil ? .archive : nil)
-        if parcel.isSecret {
-            specs.secrets.append(SecretSpec(name: name, labels: labels, data: data, templating: driver))
-        } else {
-            specs.configs.append(ConfigSpec(name: name, labels: labels, data: data, templating: driver))
+        let driver: Driver? = parcel.plainMode == nil ? .archive : nil
+        guard !parcel.isSecret else {
+            return specs.secrets.append(
+                SecretSpec(name: name, labels: labels, data: Base64.string(parcel.bytes), templating: driver))
         }
+        var spec = ConfigSpec(name: name, labels: labels, templating: driver)
+        if driver != nil { spec.labels?[StackLabel.digest] = digest(parcel.bytes) }
+        let isStored: Bool =
+            driver != nil
+            && StackVersions.configs(of: name, mounts.stack, state).contains { spec.hasContent(of: $0.spec) }
+        if !isStored { spec.data = Base64.string(parcel.bytes) }
+        specs.configs.append(spec)
     }
 
     private static func conflict(_ name: String) -> SwarmError {

@@ -60,6 +60,8 @@ package enum Redaction: Sendable {
     }
 
     package func label(_ name: String, _ value: String) -> String {
+        // It would confirm a guess of a config's data.
+        guard name != StackLabel.digest else { return Self.placeholder }
         guard name.hasPrefix(ServiceOptionTable.prefix) else {
             return self == .forViewers || Self.isHarmless(label: name, value) ? value : Self.placeholder
         }

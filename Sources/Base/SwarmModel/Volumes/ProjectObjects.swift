@@ -5,6 +5,8 @@ extension StackLabel {
     package static let projectPath: String = "com.swarmd.stack.path"
     /// On such a config or secret: a stack file mounts it without `:ro`, so a task may expect to write there.
     package static let askedWritable: String = "com.swarmd.stack.writable"
+    /// On a config that is an archive: the SHA-256 of its data, so that a deployment need not download that.
+    package static let digest: String = "com.swarmd.stack.digest"
 }
 
 extension Driver {

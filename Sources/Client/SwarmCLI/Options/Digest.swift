@@ -1,7 +1,7 @@
 import CSHA256
 import SwarmCore
 
-/// SHA-256 of a short text. OpenSSL's newer interface, which `LibCrypto` uses, would link all of it into `swarmctl`.
+/// SHA-256 of bytes in memory. OpenSSL's newer interface, which `LibCrypto` uses, would link all of it into `swarmctl`.
 enum Digest {
     /// In hexadecimal.
     static func sha256(_ message: [UInt8]) -> String {

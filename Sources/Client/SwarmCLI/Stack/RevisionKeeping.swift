@@ -89,15 +89,14 @@ enum StackCleanup {
         for secret in SourceKeeping.unused(of: stack, in: snapshot.state, without: Array(old)) {
             try await remove("secret", secret.id, client)
         }
-        let empty = StackNeeds(services: [], tasks: [], revisions: [])
-        // The common case has no other version than the newest, and asks nothing more.
+        let kept = snapshot.revisions.suffix(Revision.keptMax).map(\.revision)
+        let ofRevisions = StackNeeds(services: [], tasks: [], revisions: kept)
+        // In the common case a revision needs every version, and nothing more is asked.
         let candidates =
-            StackVersions.superseded(secrets: snapshot.state.secrets, stack, needs: empty).count
-            + StackVersions.superseded(configs: snapshot.state.configs, stack, needs: empty).count
+            StackVersions.superseded(secrets: snapshot.state.secrets, stack, needs: ofRevisions).count
+            + StackVersions.superseded(configs: snapshot.state.configs, stack, needs: ofRevisions).count
         guard candidates > 0 else { return }
-        let needs = StackNeeds(
-            services: try await client.services(), tasks: try await client.tasks(),
-            revisions: snapshot.revisions.suffix(Revision.keptMax).map(\.revision))
+        let needs = StackNeeds(services: try await client.services(), tasks: try await client.tasks(), revisions: kept)
         for secret in StackVersions.superseded(secrets: snapshot.state.secrets, stack, needs: needs) {
             try await remove("secret", secret.id, client)
         }

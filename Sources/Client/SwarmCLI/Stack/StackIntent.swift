@@ -46,8 +46,8 @@ struct StackIntent {
         let (project, stack): (Project, String) = (source.project, source.name)
         var specs: StackSpecs = source.specs
         try await StackBuilds.run(source.builds, for: &specs, invocation)
-        var snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
-        let choices = try await StackProjectFiles.follow(source, &specs, &snapshot.state, invocation)
+        let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
+        let choices = try await StackProjectFiles.follow(source, &specs, snapshot.state, invocation)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)

@@ -6,9 +6,9 @@ import SwarmModel
 
 /// Makes a project's relative mounts follow its stack.
 enum StackProjectFiles {
-    /// Changes the specs, and gives the state the content of the archives that they may equal.
+    /// Changes the specs, and returns the choice for each mount.
     static func follow(
-        _ source: StackSource.Translated, _ specs: inout StackSpecs, _ state: inout StackState,
+        _ source: StackSource.Translated, _ specs: inout StackSpecs, _ state: StackState,
         _ invocation: Invocation
     ) async throws -> [MountPlacement.Choice] {
         guard source.level == .newest else {
@@ -28,14 +28,14 @@ enum StackProjectFiles {
             let query: SourceQuery? = mounts.query(for: specs)
             let nodes: [Node] = query != nil || mounts.hasBinds ? try await client.nodes() : []
             placement = try MountPlacement(
-                mounts, in: specs, over: state, report: try await ask(query, invocation), nodes: nodes)
+                mounts, in: specs, over: state, report: try await ask(query, invocation), nodes: nodes,
+                digest: Digest.sha256)
         } catch let errors as StackFileErrors {
             throw CommandFailure(errors.description + "\nNothing was changed.")
         }
         try report(await edits(among: placement.seedChecks, client), invocation)
         for warning in placement.warnings { invocation.console.complain("Warning: " + warning.printable) }
         specs = placement.specs
-        try await readArchives(of: specs, into: &state, client)
         for choice in placement.choices where isShown(choice, invocation) {
             invocation.console.complain(choice.line.printable)
         }
@@ -78,20 +78,5 @@ enum StackProjectFiles {
         }
         let errors = StackFileErrors(problems)
         guard errors.diagnostics.isEmpty else { throw CommandFailure(errors.description + "\nNothing was changed.") }
-    }
-
-    /// A list leaves out the archives. The versions in use are read first, because one of them is usually the same.
-    private static func readArchives(
-        of specs: StackSpecs, into state: inout StackState, _ client: EngineClient
-    ) async throws {
-        let used = Set(state.services.flatMap { $0.spec.taskTemplate.containerSpec?.configs ?? [] }.map(\.configID))
-        for spec in specs.configs where spec.templating == .archive {
-            let versions: [ObjectID] = StackVersions.configs(of: spec.name, specs.namespace, state).reversed().map(\.id)
-            for id in versions.filter(used.contains) + versions.filter({ !used.contains($0) }) {
-                guard let index = state.configs.firstIndex(where: { $0.id == id }) else { continue }
-                state.configs[index] = try await client.get("/configs/\(id)")
-                if state.configs[index].spec.data == spec.data { break }
-            }
-        }
     }
 }

@@ -89,7 +89,7 @@ struct FakeCheckout: ProjectFolder {
         let specs = try project.specs(stack: "st", from: own)
         let mounts = try #require(try ProjectMounts(of: project, specs, over: state, in: own))
         let asked = mounts.query(for: specs) == nil ? SourceReport() : report
-        return try MountPlacement(mounts, in: specs, over: state, report: asked, nodes: nodes)
+        return try MountPlacement(mounts, in: specs, over: state, report: asked, nodes: nodes) { String($0.hashValue) }
     }
 
     func choice(_ mount: String) throws -> MountChoice? { try place("volumes: [\(mount)]").choices.first?.choice }
@@ -102,7 +102,10 @@ struct FakeCheckout: ProjectFolder {
 extension MountPlacement {
     var deployed: StackState {
         var state = Revision(1, of: specs).state
-        state.configs = specs.configs.map { Config(id: $0.name, spec: $0) }
+        // A list has the data of other configs than archives.
+        for (index, spec) in specs.configs.enumerated() where spec.templating == nil {
+            state.configs[index].spec.data = spec.data
+        }
         return state
     }
 

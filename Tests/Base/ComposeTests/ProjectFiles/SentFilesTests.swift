@@ -158,7 +158,7 @@ import Testing
             ["stack.yml"], UploadedFiles.options(stack: "st", variables: [:]), from: files)
         let specs = try project.specs(stack: "st", from: files)
         let mounts = try #require(try ProjectMounts(of: project, specs, over: StackState(), in: files))
-        let placed = try MountPlacement(mounts, in: specs, over: StackState(), report: .init(), nodes: [])
+        let placed = try MountPlacement(mounts, in: specs, over: StackState(), report: .init(), nodes: []) { _ in "" }
         #expect(placed.mounts == ["/data=st_project.data"])
         #expect(try listing(placed.specs.configs.first?.data) == ["site 755", "site/a 755", "site/a/run 755"])
     }
