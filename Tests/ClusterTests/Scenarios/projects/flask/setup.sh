@@ -1,0 +1,2 @@
+#!/bin/sh -e
+cp config.example.json config.json

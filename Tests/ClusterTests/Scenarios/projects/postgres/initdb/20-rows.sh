@@ -1,0 +1,2 @@
+#!/bin/sh -e
+psql -U postgres -c "insert into notes values ('seeded')"

@@ -1,0 +1,3 @@
+#!/bin/sh -e
+touch acme.json
+chmod 600 acme.json
