@@ -36,7 +36,7 @@ commit() {
   git -C "$work/site" add .
   git -C "$work/site" -c user.name=test -c user.email=test@example.com commit -q -m "$1"
 }
-echo 'services: {web: {build: ., deploy: {update_config: {monitor: 1s}}}}' >"$work/site/stack.yml"
+echo 'services: {web: {build: ., volumes: [./text:/mounted], deploy: {update_config: {monitor: 1s}}}}' >"$work/site/stack.yml"
 commit one 'sleep 1000'
 # This machine's git stands in for the image, and serves the repository. A debug build needs the toolchain's libraries.
 libraries=$(ldd "$SWARM_BIN/swarmctl" | sed -n 's|.* => \(.*\)/libswiftCore.so .*|\1|p')
@@ -71,9 +71,9 @@ polls() {
   log=$(ctl service runs --logs last site-git_sync 2>&1)
   [[ $status == "$1" && $log =~ $2 ]] || fail "expected status $1 and '$2', got $status: $log"
 }
-text() { ctl service exec site_web cat /text; }
+text() { ctl service exec site_web cat /text /mounted | xargs; }
 polls 0 'Deployed commit'
-is "the first commit" one "$(text)"
+is "the first commit" "one one" "$(text)"
 ctl stack history site | finds "git-$(git -C "$work/site" rev-parse --short=12 HEAD)" || fail "the revision has no commit"
 polls 0 'is at commit'
 ctl service update --detach --label-add by=hand site_web >/dev/null
@@ -83,10 +83,10 @@ ctl service update --detach --env-add REPAIR_DRIFT=true site-git_sync >/dev/null
 commit two 'sleep 1000'
 echo http://reader:wrong@server | ctl secret rotate site-git-login - >/dev/null 2>&1
 polls 1 'cannot read the branch'
-is "the stack after a failed fetch" one "$(text)"
+is "the stack after a failed fetch" "one one" "$(text)"
 echo http://reader:right@server | ctl secret rotate site-git-login - >/dev/null 2>&1
 polls 0 'Deployed commit'
-is "the second commit" two "$(text)"
+is "the second commit" "two two" "$(text)"
 ctl service update --detach --label-add by=hand site_web >/dev/null
 polls 0 'has drifted.*Deployed commit'
 

@@ -22,12 +22,14 @@ FILES = {
     environment: [TEXT=$TEXT, "FOREIGN=${HOME:-}${PATH:-}${SWARMCTL_TOKEN:-}"]
     secrets: [key]
     configs: [page]
+    volumes: [./app.conf:/etc/app.conf]
     deploy: {replicas: "${COUNT:-0}", update_config: {monitor: 1ms}}
 secrets: {key: {file: key.bin}}
 configs: {page: {file: page.txt}}
 """,
     "key.bin": b"\xff\x00\r\n.",
     "page.txt": b"first",
+    "app.conf": b"mounted",
 }
 
 
@@ -122,6 +124,7 @@ upload(FILES)
 run("deploy", first | {"Fingerprint": run("plan", first)["Fingerprint"]})
 assert ctl("stack", "plan", "-c", "stack.yml", "site", TEXT=VALUE, COUNT="1") == "Nothing to change in stack site."
 assert ctl("service", "exec", "site_web", "sh", "-c", 'echo "$TEXT$FOREIGN"') == VALUE
+assert ctl("service", "exec", "site_web", "cat", "/etc/app.conf") == "mounted"
 stack = call("GET", STACK)
 assert (stack["Drift"], stack["Revision"]["Author"]) == ([], "token site-team (dashboard)"), stack
 
