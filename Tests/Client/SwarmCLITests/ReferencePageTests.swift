@@ -27,7 +27,8 @@ import Testing
             \(Self.notice)
 
             These are the keys that `swarmctl` reads in a [stack file](../stacks.md), in their long form. `x-swarmd`
-            holds [extensions](extensions.md), and other `x-` keys are ignored. The column "Docker" shows what
+            holds a service's [extensions](extensions.md) or [what a mount becomes](project-files.md).
+            Other `x-` keys are ignored. The column "Docker" shows what
             `docker stack deploy` and `swarmctl stack deploy --strict` do with a key.
 
             A key that is read can still [have no effect](stacks.md#keys-without-effect) with some values.
