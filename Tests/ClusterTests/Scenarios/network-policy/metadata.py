@@ -33,7 +33,8 @@ def networks(node):
 
 def granted(node):
     chains = (place.run("nft", "list chain inet swarm_gateway to_metadata") for place in networks(node))
-    return {bytes.fromhex(mac.replace(":", "")) for chain in chains for mac in re.findall(r"(?:\w\w:){5}\w\w", chain)}
+    macs = (mac for chain in chains for mac in re.findall(r"(?<!!= )(?:\w\w:){5}\w\w", chain))
+    return {bytes.fromhex(mac.replace(":", "")) for mac in macs}
 
 
 @contextmanager
@@ -77,10 +78,11 @@ with stand_in():
         probe.connect(("198.18.0.12", 8080))
     (gateway,) = json.loads(plain.run("ip", "-j", "neigh", "show", "10.77.0.1"))
     router = bytes.fromhex(gateway["lladdr"].replace(":", ""))
-    for task, expected in ((cloud, b"x"), (plain, b"")):
+    # The last frame has the tag of VLAN 0, which the gateway ignores.
+    for task, tag, expected in ((cloud, b"", b"x"), (plain, b"", b""), (plain, b"\x81\0\0\0", b"")):
         with task.frames() as sender:
-            sender.send(router + cloud.mac + udp_packet(task.ip, STAND_IN, 5353, b"x"))
-        assert received(datagrams) == expected, task.name
+            sender.send(router + cloud.mac + tag + udp_packet(task.ip, STAND_IN, 5353, b"x"))
+        assert received(datagrams) == expected, (task.name, tag)
 
 print("== a build has the grant of its stack", flush=True)
 context = Path(os.environ["CLUSTER_DIR"], "metadata-build")
