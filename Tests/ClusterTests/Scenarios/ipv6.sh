@@ -80,7 +80,7 @@ resolves() { vip=$(ask caller AAAA dual) && [[ $vip == fd00:77::* ]]; }
 eventually 30 "the service's AAAA record" resolves
 check_paths
 is "the IPv6 egress of the bridge" "$lan:11" "$(docker exec web wget -qO- "http://[$lan:12]:8082/cgi-bin/who")"
-is "the plan for the same file" "Nothing to change in stack s." "$(ctl stack plan -c "$CLUSTER_DIR/stack.yml" s)"
+is "the plan for the same file" "Nothing to change in stack s." "$(ctl stack plan --resolve-image never -c "$CLUSTER_DIR/stack.yml" s)"
 
 is_consistent 1
 cluster stop 1
