@@ -115,9 +115,21 @@ struct Checkout {
         if UploadedFiles.holdsVariables(name) || isCertificateStore(name) { return true }
         if privateEndings.contains(where: name.hasSuffix) { return true }
         guard content.count <= keyFileBytesMax else { return false }
-        // PEM has five dashes in a row, so every fourth byte finds two of them. Most files need no further search.
-        let dash: UInt8 = UInt8(ascii: "-")
-        return stride(from: 1, to: content.count, by: 4).contains { content[$0] == dash && content[$0 - 1] == dash }
-            && content.firstRange(of: keyMark) != nil
+        return hasDashes(content) && content.firstRange(of: keyMark) != nil
+    }
+
+    /// PEM has five dashes in a row, so every fourth byte finds two of them. Most files need no further search.
+    private static func hasDashes(_ content: [UInt8]) -> Bool {
+        unsafe content.withUnsafeBufferPointer { buffer in
+            guard let bytes = buffer.baseAddress else { return false }
+            let (count, dash): (Int, UInt8) = (buffer.count, UInt8(ascii: "-"))
+            // A debug build takes ten times as long with a range.
+            var index: Int = 1
+            while index < count {
+                if unsafe bytes[index] == dash, unsafe bytes[index - 1] == dash { return true }
+                index += 4
+            }
+            return false
+        }
     }
 }

@@ -48,10 +48,10 @@ package struct GitListing: Sendable {
         for (paths, state) in [(tracked, State.tracked), (untracked, .untracked)] {
             for path in paths {
                 listed[path] = state
-                var folder: String = FilePath.directory(of: path)
+                var folder: String = FilePath.parent(of: path)
                 while folders[folder] == nil {
                     folders[folder] = state
-                    folder = FilePath.directory(of: folder)
+                    folder = FilePath.parent(of: folder)
                 }
             }
         }
@@ -62,7 +62,7 @@ package struct GitListing: Sendable {
         if let state = listed[path] ?? folders[path] { return state }
         var (folder, isAsked): (String, Bool) = (path, roots.contains(path))
         while folder != "/" {
-            folder = FilePath.directory(of: folder)
+            folder = FilePath.parent(of: folder)
             if let state = listed[folder] { return state }
             isAsked = isAsked || roots.contains(folder)
         }

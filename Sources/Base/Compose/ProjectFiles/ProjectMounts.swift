@@ -9,20 +9,14 @@ package struct ProjectMounts {
     /// A folder comes before the sources in it.
     private(set) var facts: [SourceFacts] = []
 
-    /// Nil if the project has no such mounts. `state` has the stack's services.
-    package init?(
-        of project: Project, _ specs: StackSpecs, over state: StackState, in folder: any ProjectFolder
-    ) throws(StackFileErrors) {
-        var errors: [Diagnostic] = []
-        var sources: [ProjectSource] = project.sources(of: specs, errors: &errors)
-        guard errors.isEmpty else { throw StackFileErrors(errors) }
-        guard !sources.isEmpty else { return nil }
-        stack = specs.namespace
-        checkout = Checkout(of: project, sources: sources, in: folder)
+    /// `state` has the stack's services.
+    package init(_ found: MountedCheckout, _ specs: StackSpecs, over state: StackState) {
+        (stack, checkout) = (specs.namespace, found.checkout)
+        var sources: [ProjectSource] = found.sources
         let containers = Dictionary(specs.services.map { ($0.spec.name, $0.spec.taskTemplate.containerSpec) }) { $1 }
         let targets: [String: Set<String>] = containers.mapValues { Set(($0?.mounts ?? []).map(\.mountPoint)) }
         let deployed = DeployedSources(of: stack, in: state)
-        sources += Self.unnamedData(in: sources, of: project, deployed, folder)
+        sources += Self.unnamedData(in: sources, below: found.directory, deployed, checkout.folder)
         sources.sort { $0.path < $1.path }
         Self.addImpliedUses(to: &sources, targets: targets)
         for source in sources.reversed() where !source.uses.isEmpty {
@@ -33,9 +27,9 @@ package struct ProjectMounts {
 
     /// Finds the data in mounted folders that no key names: an ACME store beside settings, and what has a volume.
     private static func unnamedData(
-        in sources: [ProjectSource], of project: Project, _ deployed: DeployedSources, _ folder: any ProjectFolder
+        in sources: [ProjectSource], below directory: String, _ deployed: DeployedSources, _ folder: any ProjectFolder
     ) -> [ProjectSource] {
-        let volumes: [String] = deployed.volumes.keys.map { FilePath.join(project.directory, $0) }
+        let volumes: [String] = deployed.volumes.keys.map { FilePath.join(directory, $0) }
         var taken: Set<String> = Set(sources.map(\.path))
         return sources.filter { $0.asked != .bind }.flatMap { outer -> [ProjectSource] in
             let names: [String] = ((outer.isWritable ? try? folder.names(in: outer.path) : nil) ?? [])
@@ -45,7 +39,7 @@ package struct ProjectMounts {
             let paths: [String] = stores.map { outer.path + "/" + $0 } + volumes.filter(outer.contains)
             return paths.filter { taken.insert($0).inserted }.map {
                 ProjectSource(
-                    path: $0, relative: FilePath.relative($0, from: project.directory), position: outer.position,
+                    path: $0, relative: FilePath.relative($0, from: directory), position: outer.position,
                     keyPath: outer.keyPath)
             }
         }
@@ -57,7 +51,7 @@ package struct ProjectMounts {
         for index in sources.indices {
             var folder: String = sources[index].path
             while folder != "/" {
-                folder = FilePath.directory(of: folder)
+                folder = FilePath.parent(of: folder)
                 for var use in places[folder].map({ sources[$0].uses }) ?? [] where !use.isImplied {
                     let own: String = ContainerPath.normalized(use.target)
                     use.target = FilePath.join(own, FilePath.relative(sources[index].path, from: folder))

@@ -28,7 +28,7 @@ struct SourcePacker {
         for item in tree.items {
             let content: [UInt8] = try content(of: item)
             let entry: TarEntry = entry(for: item, sizeBytes: content.count, isData: false)
-            let parent: String = FilePath.directory(of: entry.name)
+            let parent: String = FilePath.parent(of: entry.name)
             let isPrivate: Bool =
                 closedFolders.contains(parent) || checkout.isPrivate(item, content: content, ifIgnored: hidesIgnored)
             if item.name.isEmpty, !content.isEmpty, entry.mode & 0o004 != 0 {
@@ -40,7 +40,7 @@ struct SourcePacker {
                 continue
             }
             let above: [TarEntry] = Array(
-                sequence(first: parent, next: { $0 == "." ? nil : FilePath.directory(of: $0) })
+                sequence(first: parent, next: { $0 == "." ? nil : FilePath.parent(of: $0) })
             )
             .compactMap { folders[$0] }
             for folder in above.reversed() where closedAbove.insert(folder.name).inserted {

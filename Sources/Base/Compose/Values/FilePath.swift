@@ -24,9 +24,12 @@ enum FilePath {
         path.isEmpty ? clean(directory) : clean(directory + "/" + path)
     }
 
-    static func directory(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : clean(String(path[..<slash]))
+    static func directory(of path: String) -> String { clean(parent(of: path)) }
+
+    /// The directory of a path that is clean already.
+    static func parent(of path: String) -> String {
+        guard let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }
+        return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
     static func lastName(of path: String) -> String {

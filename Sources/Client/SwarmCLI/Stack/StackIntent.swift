@@ -46,8 +46,12 @@ struct StackIntent {
         let (project, stack): (Project, String) = (source.project, source.name)
         var specs: StackSpecs = source.specs
         try await StackBuilds.run(source.builds, for: &specs, invocation)
-        let snapshot = try await StackSnapshot.read(specs.namespace, invocation.client)
-        let choices = try await StackProjectFiles.follow(source, &specs, snapshot.state, invocation)
+        // Git answers while the manager does.
+        let (namespace, client): (String, EngineClient) = (specs.namespace, invocation.client)
+        async let reading: StackSnapshot = StackSnapshot.read(namespace, client)
+        let checkout: MountedCheckout? = try StackProjectFiles.checkout(of: source, specs, invocation)
+        let snapshot = try await reading
+        let choices = try await StackProjectFiles.follow(checkout, &specs, snapshot.state, invocation)
         let same = try await SecretComparison.same(specs, snapshot.state, invocation)
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)

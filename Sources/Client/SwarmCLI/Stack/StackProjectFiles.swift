@@ -6,32 +6,45 @@ import SwarmModel
 
 /// Makes a project's relative mounts follow its stack.
 enum StackProjectFiles {
-    /// Changes the specs, and returns the choice for each mount.
-    static func follow(
-        _ source: StackSource.Translated, _ specs: inout StackSpecs, _ state: StackState,
-        _ invocation: Invocation
-    ) async throws -> [MountPlacement.Choice] {
+    /// Nil if there is nothing to send, or the swarm cannot take it.
+    static func checkout(
+        of source: StackSource.Translated, _ specs: StackSpecs, _ invocation: Invocation
+    ) throws -> MountedCheckout? {
         guard source.level == .newest else {
             let reason: String =
                 source.level == nil
                 ? "this daemon takes no files" : "the swarm is below feature level \(FeatureLevel.newest)"
             let isUploaded: Bool = invocation.hosted != nil
             try report(source.project.problems(ofBinding: specs, because: reason, isUploaded: isUploaded), invocation)
-            return []
+            return nil
         }
-        let (client, folder): (EngineClient, any ProjectFolder) = (
-            invocation.client, invocation.hosted?.files ?? StackDisk()
+        do { return try MountedCheckout(of: source.project, specs, in: invocation.hosted?.files ?? StackDisk()) } catch
+        {
+            throw failure(error)
+        }
+    }
+
+    private static func failure(_ errors: StackFileErrors) -> CommandFailure {
+        CommandFailure(errors.description + "\nNothing was changed.")
+    }
+
+    /// Changes the specs, and returns the choice for each mount.
+    static func follow(
+        _ checkout: MountedCheckout?, _ specs: inout StackSpecs, _ state: StackState, _ invocation: Invocation
+    ) async throws -> [MountPlacement.Choice] {
+        guard let checkout else { return [] }
+        let (client, mounts): (EngineClient, ProjectMounts) = (
+            invocation.client, ProjectMounts(checkout, specs, over: state)
         )
         let placement: MountPlacement
         do {
-            guard let mounts = try ProjectMounts(of: source.project, specs, over: state, in: folder) else { return [] }
             let query: SourceQuery? = mounts.query(for: specs)
             let nodes: [Node] = query != nil || mounts.hasBinds ? try await client.nodes() : []
             placement = try MountPlacement(
                 mounts, in: specs, over: state, report: try await ask(query, invocation), nodes: nodes,
                 digest: Digest.sha256)
         } catch let errors as StackFileErrors {
-            throw CommandFailure(errors.description + "\nNothing was changed.")
+            throw failure(errors)
         }
         try report(await edits(among: placement.seedChecks, client), invocation)
         for warning in placement.warnings { invocation.console.complain("Warning: " + warning.printable) }
@@ -77,6 +90,6 @@ enum StackProjectFiles {
             invocation.console.complain("Warning: " + warning.description.printable)
         }
         let errors = StackFileErrors(problems)
-        guard errors.diagnostics.isEmpty else { throw CommandFailure(errors.description + "\nNothing was changed.") }
+        guard errors.diagnostics.isEmpty else { throw failure(errors) }
     }
 }

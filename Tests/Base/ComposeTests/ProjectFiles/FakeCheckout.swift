@@ -87,7 +87,7 @@ struct FakeCheckout: ProjectFolder {
         let project = try StackLoader.load(
             ["stack.yml"], StackOptions(workingDirectory: directory, environment: ["PWD": directory]), from: own)
         let specs = try project.specs(stack: "st", from: own)
-        let mounts = try #require(try ProjectMounts(of: project, specs, over: state, in: own))
+        let mounts = ProjectMounts(try #require(try MountedCheckout(of: project, specs, in: own)), specs, over: state)
         let asked = mounts.query(for: specs) == nil ? SourceReport() : report
         return try MountPlacement(mounts, in: specs, over: state, report: asked, nodes: nodes) { String($0.hashValue) }
     }

@@ -146,8 +146,7 @@ import Testing
     func `other paths stay bind mounts`(dialect: Dialect) throws {
         let mounts = dialect == .docker ? "./a:/a" : "/a:/a, ~/b:/b, './{{.Task.Slot}}:/c', './d:/d:rshared'"
         let text = "services: {web: {image: busybox, volumes: [\(mounts)]}}"
-        let found = try ProjectMounts(
-            of: load(text, dialect), specs(text, dialect), over: StackState(), in: FakeCheckout())
+        let found = try MountedCheckout(of: load(text, dialect), specs(text, dialect), in: FakeCheckout())
         #expect(found == nil)
     }
 
@@ -157,7 +156,8 @@ import Testing
         let project = try StackLoader.load(
             ["stack.yml"], UploadedFiles.options(stack: "st", variables: [:]), from: files)
         let specs = try project.specs(stack: "st", from: files)
-        let mounts = try #require(try ProjectMounts(of: project, specs, over: StackState(), in: files))
+        let mounts = ProjectMounts(
+            try #require(try MountedCheckout(of: project, specs, in: files)), specs, over: StackState())
         let placed = try MountPlacement(mounts, in: specs, over: StackState(), report: .init(), nodes: []) { _ in "" }
         #expect(placed.mounts == ["/data=st_project.data"])
         #expect(try listing(placed.specs.configs.first?.data) == ["site 755", "site/a 755", "site/a/run 755"])
