@@ -37,8 +37,10 @@ extension StackDisk: ProjectFolder {
         }
         guard let root = folders.first(where: { unsafe access($0 + "/.git", F_OK) == 0 }) else { return nil }
         let roots: [String] = paths.filter { ($0 + "/").hasPrefix(root + "/") }
-        // A checkout's own settings could name a program to run.
-        let options: [String] = ["-C", root + "/", "--literal-pathspecs", "-c", "core.fsmonitor=false"]
+        // Git would not search another user's checkout, whose settings could name a program to run. So that is off.
+        let options: [String] = [
+            "-C", root + "/", "--git-dir=.git", "--work-tree=.", "--literal-pathspecs", "-c", "core.fsmonitor=false",
+        ]
         let command: [String] = ["ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard", "--"]
         var git = Program("git", options + command + roots, environment: nil)
         git.errors = .null
