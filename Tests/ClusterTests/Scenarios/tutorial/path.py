@@ -87,9 +87,9 @@ def step_edge():
     picture("edge")
     press("Enable")
     browser.see_none("dialog[open]")
-    browser.see(".toast", "the registry cannot be reached")
-    browser.click(".toast.warn .button")
     see_done("edge")
+    # The manager has imported Traefik's image, so its tag needs no registry.
+    browser.see_none(".toast.warn")
 
 
 def step_target():
