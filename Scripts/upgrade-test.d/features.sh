@@ -58,7 +58,11 @@ confirm_pending_change() {
   check_levels "$tree_level"
   eventually 30 "the rule to block its port on node 3, and nothing else" rule_acts
   reports /swarmd/features '.PendingChanges | length == 0' || fail "changes are pending after the confirmation"
-  # The confirmation writes the closed metadata service into these stacks' services, so they get new versions.
+  expect_imposed_rules
+}
+# The confirmation writes the closed metadata service into these stacks' services, and an old leader takes it out again.
+# Both give them new versions.
+expect_imposed_rules() {
   jq --argjson now "$(api 1 /services)" '
     reduce ($now[] | select(.Spec.Labels["com.docker.stack.namespace"] | IN("bank", "guard"))) as $service
       (.; .services[$service.ID] += ($service | {Version, UpdatedAt}))' \
