@@ -77,6 +77,10 @@ package struct ServiceOptionTable: Sendable {
         "update.require-listening", .bool, default: true, scope: .policy,
         help: "An update waits until its tasks listen on the published and routed ports on which the old ones do")
 
+    package let releaseCommand = ServiceOption<String?>(
+        "release.command", .optional(.command), default: nil, scope: .version,
+        help: "Command to run once in a new version before its first task starts, such as a migration")
+
     package let canarySteps = ServiceOption<[CanaryStep]>(
         "canary.steps", .canarySteps, default: [], scope: .policy,
         help: "Give a new version rising shares of new connections, such as 5%:10m,25%:manual")

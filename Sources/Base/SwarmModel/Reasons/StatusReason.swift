@@ -41,6 +41,8 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let notListening: Self = Self(rawValue: "not-listening")
     package static let quarantined: Self = Self(rawValue: "quarantined")
     package static let draining: Self = Self(rawValue: "draining")
+    /// The latest health check has failed, and the task has retries left.
+    package static let failingHealthCheck: Self = Self(rawValue: "failing-health-check")
     package static let unhealthy: Self = Self(rawValue: "unhealthy")
     package static let exited: Self = Self(rawValue: "exited")
     package static let outOfMemory: Self = Self(rawValue: "out-of-memory")
@@ -77,6 +79,9 @@ package struct StatusReason: RawRepresentable, Sendable, Hashable, Codable {
     package static let canaryQuarantined: Self = Self(rawValue: "canary-quarantined")
     package static let taskFailed: Self = Self(rawValue: "task-failed")
     package static let missedDeadline: Self = Self(rawValue: "missed-deadline")
+    /// No task of the new version starts until `release.command` has succeeded.
+    package static let releaseCommandRunning: Self = Self(rawValue: "release-command-running")
+    package static let releaseCommandFailed: Self = Self(rawValue: "release-command-failed")
     /// A rollback has completed, and its message names what started it.
     package static let rolledBack: Self = Self(rawValue: "rolled-back")
 
