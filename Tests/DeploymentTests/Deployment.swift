@@ -10,9 +10,11 @@ struct Deployment {
     let plan: StackPlan
     let request: RehearsalRequest
     let warnings: [String]
+    let state: StackState
+    let shortfalls: [String]
 
     init(_ file: DrawnFile, over store: ObjectStore, prunes: Bool = false, waits: Bool = false) throws {
-        let state: StackState = StackState(
+        let state = StackState(
             networks: store.networks.sorted, secrets: store.secrets.sorted, configs: store.configs.sorted,
             services: store.services.sorted)
         let wanted: StackSpecs = try file.specs()
@@ -23,6 +25,8 @@ struct Deployment {
         let renames: [String] = resolved.markRenames(over: state, prunes: prunes, canWait: true)
         warnings = renames + CreationCheck.warnings(resolved, over: state)
         specs = resolved
+        self.state = state
+        shortfalls = UnappliedEdits.shortfalls(resolved, over: state)
         plan = StackPlan(specs, over: state, prune: prunes ? .everything : .nothing)
         request = RehearsalRequest(specs: specs, plan: plan, over: state, awaitsAll: waits)
     }

@@ -55,9 +55,7 @@ import Testing
         rollout.receive(.applied("web"))
         #expect(rollout.isApplied && !rollout.isSettled)
         rollout.receive(.observed(["db": Self.runs, "migrate": Self.ran, "web": Self.runs]))
-        #expect(rollout.isSettled && rollout.isStable)
-        rollout.receive(.observed(["db": Self.runs, "migrate": Self.ran, "web": ServiceProgress()]))
-        #expect(rollout.isSettled && !rollout.isStable)
+        #expect(rollout.isSettled && rollout.settled.map(\.key) == ["db", "migrate", "web"])
     }
 
     @Test func `without dependencies all begin at once`() {
@@ -89,9 +87,7 @@ import Testing
         rollout.receive(.observed(["db": ServiceProgress()]))
         #expect(!rollout.isSettled && rollout.rolling == ["db"])
         rollout.receive(.observed(["db": Self.runs]))
-        #expect(rollout.isSettled && rollout.isStable && rollout.failures.isEmpty)
-        rollout.receive(.observed(["db": ServiceProgress()]))
-        #expect(!rollout.isStable)
+        #expect(rollout.isSettled && rollout.settled.map(\.key) == ["db"] && rollout.failures.isEmpty)
     }
 
     @Test func `old troubles of an awaited service are told, and stop nothing`() {
@@ -106,7 +102,7 @@ import Testing
         #expect(rollout.next() == ["web"])
         rollout.receive(.applied("web"))
         rollout.receive(.observed(["old": broken, "db": Self.runs, "web": Self.runs]))
-        #expect(rollout.isSettled && rollout.isStable && !rollout.hasFailed)
+        #expect(rollout.isSettled && !rollout.hasFailed)
         #expect(rollout.failures.map(\.reason) == ["its update is paused"])
     }
 
@@ -255,6 +251,29 @@ import Testing
         #expect(progress(once, [task("1", .failed, desired: .shutdown)]).failure != nil)
     }
 
+    @Test func `a global one-shot service completes, also while one of its tasks still runs`() {
+        let once = service(ServiceMode(global: GlobalMode()), condition: "on-failure")
+        let done = task("1", .complete, desired: .shutdown)
+        #expect(progress(once, [done]).isCompleted)
+        #expect(progress(once, [done, task("2", .running, node: "m")]).isSettled)
+        #expect(!progress(once, [done, task("2", .starting, node: "m")]).isSettled)
+    }
+
+    @Test func `a service has no replicas only once its tasks have stopped`() {
+        let none = service(ServiceMode(replicated: ReplicatedMode(replicas: 0)))
+        #expect(!progress(none, [task("1", .running, desired: .remove)]).isSettled)
+        #expect(progress(none, [task("1", .shutdown, desired: .remove)]).isSettled)
+        #expect(progress(none, [task("1", .running, desired: .remove, node: "lost")]).isSettled)
+    }
+
+    @Test func `a rollback before the command is not that command's failure`() {
+        let undone = service(ServiceMode(replicated: ReplicatedMode(replicas: 1)), update: "rollback_completed")
+        #expect(progress(undone.withoutUpdate(endedIn: undone), [task("1", .running)]).isSettled)
+        var earlier = undone
+        earlier.updateStatus?.startedAt = Timestamp(nanoseconds: 1)
+        #expect(progress(undone.withoutUpdate(endedIn: earlier), [task("1", .running)]).undoing != nil)
+    }
+
     @Test func `restart of a dependency restarts what asks for it`() throws {
         let text = """
             services:
@@ -266,18 +285,5 @@ import Testing
         let plan = StackPlan(try specs(text.replacing("x:1", with: "x:2")), over: state)
         #expect(plan.touchedServices == ["st_db", "st_web"])
         #expect(plan.services["st_web"]?.taskTemplate.forceUpdate == 1)
-    }
-
-    @Test func `how long tasks must stay is the longest asked for, and nothing for jobs`() throws {
-        let text = """
-            services:
-              web: {image: x, deploy: {update_config: {monitor: 2s}}}
-              job: {image: x, deploy: {mode: replicated-job}}
-            """
-        let plan = StackPlan(try specs(text), over: StackState())
-        #expect(plan.monitorNanoseconds(standard: 5) == 2_000_000_000)
-        let job = StackPlan(
-            try specs("services: {job: {image: x, deploy: {mode: replicated-job}}}"), over: StackState())
-        #expect(job.monitorNanoseconds(standard: 5) == 0)
     }
 }

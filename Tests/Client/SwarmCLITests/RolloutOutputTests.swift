@@ -11,33 +11,12 @@ import Testing
     private static let manual: UpdateStatus = UpdateStatus(
         state: "updating", message: "canary step 2 of 2: waiting for promotion")
 
-    private func outcomes(_ statuses: [UpdateStatus]) -> [ConvergenceOutcome] {
-        var convergence: Convergence = Convergence()
-        return statuses.enumerated().map { index, status in
-            let seen: ServiceObservation = ConvergenceTests.seen([.running], update: status)
-            return convergence.observe(seen, at: ConvergenceTests.at(Double(10 * index))).outcome
-        }
-    }
-
-    @Test func `waiting goes through timed steps and ends at a manual one`() {
-        #expect(
-            outcomes([Self.timed, Self.timed, Self.manual]) == [.waiting, .waiting, .held(Self.manual.message ?? "")])
-    }
-
-    @Test func `an aborted canary is an error`() {
-        let failed: UpdateStatus = UpdateStatus(state: "rollback_completed", message: "rollback completed: it crashed")
-        #expect(outcomes([failed]) == [.failed("service update rolled back: it crashed")])
-        let requested: UpdateStatus = UpdateStatus(state: "rollback_completed", message: "rollback completed")
-        #expect(outcomes([Self.timed, requested]).last == .failed("service update rolled back on request"))
-        #expect(outcomes([requested, requested]).last == .converged)
-    }
-
     @Test func `a stack deployment stops waiting at a manual step and names the service`() {
         var rollout: StackRollout = StackRollout([StackRollout.Step(key: "web", isChanged: true)])
         _ = rollout.next()
         rollout.receive(.applied("web"))
         for (status, isSettled) in [(Self.timed, false), (Self.manual, true)] {
-            let service: Service = ConvergenceTests.seen([.running], update: status).service
+            let service: Service = ServiceWaitTests.seen([.running], update: status).service
             rollout.receive(.observed(["web": ServiceProgress(service, tasks: [], current: [], lost: [])]))
             #expect(rollout.isSettled == isSettled)
         }

@@ -54,15 +54,6 @@ import Testing
         #expect(outcomes == [.waiting, .done])
     }
 
-    @Test func `an outage is retried within a limit, and a refusal is not`() {
-        var progress = VolumeOperationProgress()
-        let outage = SwarmError(.unavailable, "")
-        var retries: [Bool] = [0, 119, 120].map { progress.retries(after: outage, at: at($0)) }
-        _ = progress.observe(move, at: at(121))
-        retries += [outage, SwarmError(.notFound, "")].map { progress.retries(after: $0, at: at(122)) }
-        #expect(retries == [true, true, false, true, false])
-    }
-
     @Test mutating func `without a terminal each phase is one line`() {
         var (display, text) = (ProgressDisplay(isTerminal: false, columns: 80), "")
         for (phase, bytes) in [(.preparing, 1), (.preparing, 2), (.finishing, 3)] as [(VolumeOperation.Phase, Int64)] {

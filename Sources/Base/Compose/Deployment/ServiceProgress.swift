@@ -1,7 +1,7 @@
-package import SwarmCore
+import SwarmCore
 package import SwarmModel
 
-/// How far a service is from what was asked for, as a stack's deployment needs to know it.
+/// How far a service is from what was asked for. Every wait and the history of a stack judge by this.
 package struct ServiceProgress: Sendable, Equatable {
     /// Tasks of the current spec that run; a task with a health check runs only once it is healthy.
     package var running = 0
@@ -22,15 +22,21 @@ package struct ServiceProgress: Sendable, Equatable {
     package var undoing: String?
     /// What its youngest task in trouble says of it; tasks to come may fare better.
     package var complaint: String?
-    /// When the youngest of its running tasks began to run.
-    package var youngest: Timestamp?
+    /// The youngest of its running tasks.
+    package var youngest: SwarmTask?
+    /// Tasks beyond its number of replicas that have yet to stop.
+    package var leaving = 0
     /// The update's message while a canary's steps run.
     package var canary: String?
-    package var updateReason: StatusReason?
+    /// The service, without the end of an update that came before the command.
+    package var service = Service(id: "")
+    /// Its tasks that were made from the current spec.
+    package var tasks: [SwarmTask] = []
     package var verdict: ServiceVerdict?
     /// Whether the canary waits at a manual step. The service serves, and a deployment does not wait any longer.
     package var isHeld = false
 
+    package var updateReason: StatusReason? { service.updateStatus?.reason }
     /// Whether all that its spec asks for is there, whatever an update before has come to.
     package var isInPlace: Bool { isSettled || !isJob && (isRunning || isCompleted) }
     private var isJob = false
@@ -49,9 +55,11 @@ package struct ServiceProgress: Sendable, Equatable {
     ) {
         let own = tasks.filter { current.contains($0.id) }
         let inTrouble = tasks.filter { !($0.status.err ?? "").isEmpty }
-        complaint = Self.youngest(inTrouble.filter { current.contains($0.id) })?.shownError
+        complaint = Self.newest(inTrouble.filter { current.contains($0.id) })?.shownError
+        self.service = service
+        self.tasks = own
         isJob = service.spec.isJob
-        (updateReason, verdict) = (service.updateStatus?.reason, isJob ? nil : service.serviceStatus?.verdict)
+        verdict = isJob ? nil : service.serviceStatus?.verdict
         guard !service.spec.isScheduledJob else {
             // A deployment neither runs such a job nor waits for it.
             (isScheduled, isSettled, isCompleted, complaint) = (true, true, true, nil)
@@ -68,44 +76,51 @@ package struct ServiceProgress: Sendable, Equatable {
             job(service, own, lost)
             return
         }
-        let live = own.filter { $0.desiredState <= .running && !lost.contains($0.nodeID ?? "") }
+        let live = own.filter { Self.isWanted($0) && !lost.contains($0.nodeID ?? "") }
         let alive = Self.running(among: live)
-        (running, youngest) = (alive.count, alive.map(\.status.timestamp).max())
-        completed = own.filter { $0.status.state == .complete }.count
+        running = alive.count
+        youngest = alive.max { $0.runningSince < $1.runningSince }
+        leaving = tasks.count {
+            $0.desiredState == .remove && $0.status.state == .running && !lost.contains($0.nodeID ?? "")
+        }
+        let ended = Self.lastTasks(own, without: live)
+        let condition = service.spec.taskTemplate.restartCondition
+        completed = condition == "any" ? 0 : ended.count { $0.status.state == .complete }
         // A global service wants as many as the planner made, which is one for each node that fits.
         let isGlobal = service.spec.mode.global != nil
+        let beside = partner?.wanted ?? Int(clamping: service.serviceStatus?.desiredTasks ?? 1)
         wanted =
             isGlobal
-            ? tasks.filter { $0.desiredState <= .running && !lost.contains($0.nodeID ?? "") }.count
-            : service.spec.isSidecar && !service.spec.isStoppedSidecar
-                ? partner?.wanted ?? 1 : Int(clamping: service.spec.replicas)
+            ? completed + tasks.count { Self.isWanted($0) && !lost.contains($0.nodeID ?? "") }
+            : service.spec.isSidecar && !service.spec.isStoppedSidecar ? beside : Int(clamping: service.spec.replicas)
         let state = service.updateStatus?.state ?? ""
         let isUpdating = ["updating", "rollback_started"].contains(state)
         // After a rollback the tasks that were the reason are no longer of the current spec.
         let message = state == "rollback_completed" && updateReason == nil ? nil : service.updateStatus?.message
         let reasons = [
-            message.map { Redaction.error($0, of: service.templates) }, Self.youngest(inTrouble)?.shownError,
+            message.map { Redaction.error($0, of: service.templates) }, Self.newest(inTrouble)?.shownError,
         ].compactMap { $0 }
         let why = reasons.filter { !$0.isEmpty }.map { ": \($0)" }.joined()
         switch state {
         case "paused": failure = "its update is paused\(why)"
         case "rollback_paused": failure = "its update is being rolled back, which is paused\(why)"
         case "rollback_completed": undoing = "its update was rolled back\(why)"
+        case "completed" where updateReason != nil && running + completed < wanted: failure = "its update ended\(why)"
         default: break
         }
-        let condition = service.spec.taskTemplate.restartCondition
-        if condition != "any" && wanted > 0 && completed >= wanted && live.isEmpty {
+        if updateReason == .canaryQuarantined { failure = message }
+        if updateReason == .releaseCommandRunning { complaint = message }
+        if wanted > 0 && completed >= wanted && live.isEmpty {
             (isCompleted, isSettled) = (true, !isUpdating)
         }
-        if condition == "none",
-            let ended = own.first(where: { Self.hasFailed($0) })
-        {
-            failure = failure ?? "a task has failed and is not started again: \(Self.reason(ended))"
+        if condition == "none", let task = ended.first(where: Self.hasFailed) {
+            failure = failure ?? "a task has failed and is not started again: \(Self.reason(task))"
         }
-        exhaustion = Self.exhausted(service, own, live: live).map {
+        exhaustion = Self.exhausted(service, own, ended: ended).map {
             "its tasks fail and are not started again: \(Self.reason($0))"
         }
-        isRunning = running >= wanted && (wanted > 0 || !isGlobal) && !isUpdating
+        // Whoever scales a service to zero relies on its having stopped.
+        isRunning = running + completed >= wanted && (wanted > 0 || !isGlobal && leaving == 0) && !isUpdating
         if let status = service.updateStatus, status.describesCanary {
             (canary, complaint, isHeld) = (status.message, complaint ?? status.message, status.awaitsPromotion)
             isRunning = isHeld
@@ -128,6 +143,18 @@ package struct ServiceProgress: Sendable, Equatable {
                 service, tasks: byService[service.id] ?? [], current: current, lost: lost, partner: partner)
         }
         return result
+    }
+
+    private static func isWanted(_ task: SwarmTask) -> Bool {
+        // An engine may leave the last task of a place as it was wanted.
+        task.desiredState <= .running && !task.status.state.isTerminal
+    }
+
+    /// The newest task of each place that has no live one.
+    private static func lastTasks(_ tasks: [SwarmTask], without live: [SwarmTask]) -> [SwarmTask] {
+        let held = Set(live.map(\.place))
+        let ended = tasks.filter { !held.contains($0.place) && $0.desiredState != .remove }
+        return Dictionary(grouping: ended, by: \.place).values.compactMap(newest).sorted { $0.id < $1.id }
     }
 
     /// A task that its node could not take gets a successor under every restart policy.
@@ -164,21 +191,17 @@ package struct ServiceProgress: Sendable, Equatable {
         if isFinal { failure = "the job has failed and is not tried again: \(Self.reason(last))" }
     }
 
-    private static func youngest(_ tasks: [SwarmTask]) -> SwarmTask? { tasks.max { $0.createdAt < $1.createdAt } }
+    private static func newest(_ tasks: [SwarmTask]) -> SwarmTask? { tasks.max { $0.createdAt < $1.createdAt } }
 
     /// Ended tasks of a place that every engine keeps, whatever else its history holds.
     private static let endedMin = 3
 
     /// The last task of a place that has had all its attempts and has no other.
-    private static func exhausted(_ service: Service, _ tasks: [SwarmTask], live: [SwarmTask]) -> SwarmTask? {
+    private static func exhausted(_ service: Service, _ tasks: [SwarmTask], ended: [SwarmTask]) -> SwarmTask? {
         let attempts = Int(clamping: service.spec.taskTemplate.restartPolicy?.maxAttempts ?? 0)
         guard attempts > 0 else { return nil }
-        func place(_ task: SwarmTask) -> String { task.slot.map(String.init) ?? task.nodeID ?? "" }
-        // An engine may leave the last one as it was wanted.
-        let held = Set(live.filter { !$0.status.state.isTerminal }.map(place))
-        let failed = tasks.filter { Self.hasFailed($0) && !held.contains(place($0)) }
-        let byPlace = Dictionary(grouping: failed, by: place).values
-        return youngest(byPlace.filter { $0.count > min(attempts, endedMin) }.flatMap(\.self))
+        let failed = Dictionary(grouping: tasks.filter(hasFailed), by: \.place)
+        return newest(ended.filter { hasFailed($0) && failed[$0.place, default: []].count > min(attempts, endedMin) })
     }
 
     private static func reason(_ task: SwarmTask) -> String {
@@ -193,7 +216,25 @@ package struct ServiceProgress: Sendable, Equatable {
     }
 }
 
+extension Service {
+    /// A change that replaces no task leaves the status of the last update, whose end says nothing about that change.
+    package func withoutUpdate(endedIn before: Service?) -> Service {
+        guard let status = updateStatus, status == before?.updateStatus, !status.isInProgress, !status.isPaused else {
+            return self
+        }
+        var service: Service = self
+        service.updateStatus = nil
+        return service
+    }
+}
+
 extension SwarmTask {
+    /// Its slot, or else its node. A task's successors have the same place.
+    package var place: String { slot.flatMap { $0 > 0 ? String($0) : nil } ?? nodeID ?? id }
+
+    /// A node's clock may be behind the manager's.
+    var runningSince: Timestamp { max(status.timestamp, createdAt) }
+
     /// A deployment's output ends up in a pipeline's log.
     package var shownError: String? { status.errorCause.map { Redaction.error($0, of: [spec]) } }
 }

@@ -1,4 +1,4 @@
-package import SwarmCore
+import SwarmCore
 import SwarmModel
 
 /// In which order the services of a stack are created and updated: what is seen of them in, what to do out.
@@ -72,6 +72,12 @@ package struct StackRollout: Sendable {
         for step in steps where step.isChanged { stages[step.key] = .waiting }
     }
 
+    /// For a command that has written one service. After a rollback on request, an undone update is no failure.
+    package init(afterWriting key: String, isRollback: Bool) {
+        self.init([Step(key: key, isChanged: !isRollback, isAwaited: true)])
+        stages[key] = .rolling
+    }
+
     package func stage(_ key: String) -> Stage? { stages[key] }
 
     /// Takes what has happened; ask `next()` afterwards.
@@ -141,13 +147,8 @@ package struct StackRollout: Sendable {
     /// Whether, beyond that, every awaited service is as asked for, or will not be.
     package var isSettled: Bool { isApplied && rolling.isEmpty }
 
-    /// Whether all that has settled is so still: a task may run for a moment and fail.
-    package var isStable: Bool {
-        steps.allSatisfy { step in
-            guard step.isAwaited, !step.isAuxiliary, stages[step.key] == .settled else { return true }
-            return (step.isChanged ? progress[step.key]?.isSettled : progress[step.key]?.isInPlace) == true
-        }
-    }
+    /// The awaited services of the files that have settled. Their tasks may yet fail.
+    package var settled: [Step] { steps.filter { $0.isAwaited && !$0.isAuxiliary && stages[$0.key] == .settled } }
 
     package var hasFailed: Bool {
         stages.values.contains { if case .failed = $0 { true } else { false } }
@@ -166,11 +167,6 @@ package struct StackRollout: Sendable {
     private func trouble(_ step: Step) -> String? {
         guard step.isAwaited, !step.isChanged, let seen = progress[step.key], !seen.isInPlace else { return nil }
         return seen.failure
-    }
-
-    /// When the youngest running task of the services that nobody changed began to run.
-    package var youngest: Timestamp? {
-        steps.filter { $0.isAwaited && !$0.isChanged }.compactMap { progress[$0.key]?.youngest }.max()
     }
 
     /// Whether a service is awaited and not there yet.
@@ -225,6 +221,11 @@ package struct StackRollout: Sendable {
             }
         }
     }
+}
+
+extension StackService {
+    /// Stands for a single service in a rollout of its own.
+    package init(id: String) { self.init(key: id, spec: ServiceSpec(name: id), dependencies: []) }
 }
 
 extension StackService.Dependency.Condition {
@@ -290,17 +291,5 @@ extension StackPlan {
     /// The names of the services that are created, updated or replaced.
     package var touchedServices: [String] {
         changes.filter { $0.kind == .service && [.create, .update, .replace].contains($0.action) }.map(\.name)
-    }
-
-    /// How long tasks must stay as they are before they count, in nanoseconds: the longest that a created service asks
-    /// for. Zero when there is none but jobs, which end; what is updated the engine watches itself for as long.
-    ///
-    /// - Parameter standard: for services that ask for nothing.
-    package func monitorNanoseconds(standard: Int64) -> Int64 {
-        let created = changes.filter { $0.kind == .service && [.create, .replace].contains($0.action) }
-        return created.compactMap { services[$0.name] }.filter { !$0.isJob }.map { spec in
-            let asked = spec.updateConfig?.monitor ?? 0
-            return asked > 0 ? asked : standard
-        }.max() ?? 0
     }
 }

@@ -15,7 +15,7 @@ package struct OutcomeHistory: Sendable {
             outcomes[number] = RevisionOutcome(labelValue: own[RevisionOutcome.label])
                 .followed(by: RevisionOutcome(labelValue: atEnd))
         }
-        if let newest { isOpen = labels[newest]?[RevisionOutcome.label] != nil && self[newest] != .converged }
+        if let newest { isOpen = labels[newest]?[RevisionOutcome.label] != nil && self[newest].isOpen }
     }
 
     package var newest: Int? { outcomes.keys.max() }
@@ -39,7 +39,7 @@ package struct OutcomeHistory: Sendable {
         let plain: String = "`swarmctl stack rollback \(stack)` deploys revision \(newest) again"
         switch self[newest] {
         case .converged: return plain + ", the last one that converged."
-        case .failed: return plain + ", which failed too. " + lastGood(of: stack)
+        case .failed, .incomplete: return plain + ", which failed too. " + lastGood(of: stack)
         case .inProgress, .unknown: return plain + ", whose outcome is unknown. " + lastGood(of: stack)
         }
     }

@@ -9,7 +9,6 @@ package struct OutcomeJudge {
         .loginRequired, .loginRefused, .mountFailed, .portInUse, .hostPortInUse, .noSuitableNode, .maxReplicas,
         .noAddress,
     ]
-    private static let standardMonitor: Int64 = 5_000_000_000
 
     private let services: [String: Service]
     private let progress: [String: ServiceProgress]
@@ -50,9 +49,8 @@ package struct OutcomeJudge {
         if seen.verdict?.state == .unknown || seen.verdict?.reason == .nodeSilent { return .unknown }
         guard seen.isInPlace, seen.canary == nil, seen.verdict?.state != .starting else { return .inProgress }
         // The engine monitors the tasks of an update, and nobody those of a new service.
-        let asked: Int64 = service.createdAt >= start ? wanted.updateConfig?.monitor ?? 0 : 0
-        let monitor: Duration = .nanoseconds(asked > 0 ? asked : Self.standardMonitor)
-        return seen.youngest.map { now - $0 < monitor } == true ? .inProgress : .converged
+        let monitor: Duration = Settling.monitoring(of: seen, isNew: service.createdAt >= start)
+        return seen.youngest.map { now - $0.runningSince < monitor } == true ? .inProgress : .converged
     }
 
     /// More replicas than the revision asks for show as much as its own number does.
@@ -63,13 +61,5 @@ package struct OutcomeJudge {
         var spec: ServiceSpec = merge.spec.reconciled(with: live, networks: networks)
         if live.replicas > spec.replicas { spec.mode.replicated?.replicas = live.replicas }
         return live.differences(to: spec, networks: networks).isEmpty
-    }
-}
-
-extension ServiceVerdict {
-    /// A server that has bound its ports out of reach fails a deployment. On the host's network, it may mean to.
-    package func failsDeployment(of spec: ServiceSpec) -> Bool {
-        state == .unreachable && [.loopbackOnly, .wrongAddress].contains(reason) && spec.options.updateRequireListening
-            && !spec.attachments.contains { $0.target == "host" }
     }
 }

@@ -3,6 +3,8 @@ package enum RevisionOutcome: Sendable, Equatable {
     case converged
     /// The reason quotes no task's output, because viewers can read a revision's labels.
     case failed(String)
+    /// It has failed for a cause that its services do not show, so only another deployment can change that.
+    case incomplete(String)
     /// Only of the newest revision, and never stored.
     case inProgress
     case unknown
@@ -13,28 +15,42 @@ package enum RevisionOutcome: Sendable, Equatable {
     package static let predecessorLabel: String = "com.swarmd.stack.previous-outcome"
 
     private static let failurePrefix: String = "failed: "
+    private static let incompletePrefix: String = "incomplete: "
 
     package init(labelValue: String?) {
         if let labelValue, labelValue.hasPrefix(Self.failurePrefix) {
             self = .failed(String(labelValue.dropFirst(Self.failurePrefix.count)))
+        } else if let labelValue, labelValue.hasPrefix(Self.incompletePrefix) {
+            self = .incomplete(String(labelValue.dropFirst(Self.incompletePrefix.count)))
         } else {
             self = labelValue == "converged" ? .converged : .unknown
         }
     }
 
-    package var labelValue: String { reason.map { Self.failurePrefix + $0 } ?? (isEnd ? name : Self.unknown.name) }
+    package var labelValue: String {
+        if case .incomplete(let reason) = self { return Self.incompletePrefix + reason }
+        return reason.map { Self.failurePrefix + $0 } ?? (isEnd ? name : Self.unknown.name)
+    }
 
     package var name: String {
         switch self {
         case .converged: "converged"
-        case .failed: "failed"
+        case .failed, .incomplete: "failed"
         case .inProgress: "in progress"
         case .unknown: "unknown"
         }
     }
 
     /// Nil unless it has failed.
-    package var reason: String? { if case .failed(let reason) = self { reason } else { nil } }
+    package var reason: String? {
+        switch self {
+        case .failed(let reason), .incomplete(let reason): reason
+        case .converged, .inProgress, .unknown: nil
+        }
+    }
+
+    /// Whether a later look at the services can change it.
+    var isOpen: Bool { if case .incomplete = self { false } else { self != .converged } }
 
     package var isEnd: Bool { self == .converged || reason != nil }
 

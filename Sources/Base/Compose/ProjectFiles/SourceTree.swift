@@ -57,7 +57,6 @@ struct SourceTree {
 
     var top: FolderEntry? { items.first?.entry }
     var sizeBytes: Int64 { items.reduce(0) { $0.saturatingAdd($1.entry.kind == .file ? $1.entry.sizeBytes : 0) } }
-    var fileCount: Int { items.count { $0.entry.kind != .folder } }
 
     /// The entries that are more than an empty file, an empty folder or a placeholder.
     var content: [Item] {

@@ -16,9 +16,9 @@ enum ImagePinning {
     /// only matters once the service is made.
     static func pin(
         _ spec: inout ServiceSpec, _ invocation: Invocation, over deployed: ServiceSpec? = nil
-    ) async throws -> (auth: String?, warning: String?) {
+    ) async throws -> (auth: String?, warning: LookupWarning?) {
         complete(&spec.taskTemplate)
-        var (need, warning): (ServiceLogin.Need, String?) = (.possible, nil)
+        var (need, warning): (ServiceLogin.Need, LookupWarning?) = (.possible, nil)
         if let image = spec.taskTemplate.containerSpec?.image, let tag = ImageReference(image), tag.digest == nil {
             let mode: ServiceLogin.Mode = ServiceLogin.Mode(invocation.flags)
             let lookup: TagLookup
@@ -26,7 +26,7 @@ enum ImagePinning {
             lookup.pin(&spec.taskTemplate, over: deployed?.taskTemplate, keepsPlatforms: false)
             if case .failed(let error) = lookup {
                 let hasLogin: Bool = mode.header(for: image) != nil
-                warning = fallBack(&spec.taskTemplate, after: error, hasLogin: hasLogin, over: deployed, invocation)
+                warning = fallBack(&spec.taskTemplate, after: error, hasLogin: hasLogin, over: deployed)
             }
         }
         let login: ServiceLogin = await ServiceLogin.choose(for: spec, over: deployed, need, invocation)
@@ -38,9 +38,8 @@ enum ImagePinning {
     }
 
     private static func fallBack(
-        _ task: inout TaskSpec, after error: SwarmError, hasLogin: Bool, over deployed: ServiceSpec?,
-        _ invocation: Invocation
-    ) -> String? {
+        _ task: inout TaskSpec, after error: SwarmError, hasLogin: Bool, over deployed: ServiceSpec?
+    ) -> LookupWarning {
         let (image, old): (String, TaskSpec?) = (task.containerSpec?.image ?? "", deployed?.taskTemplate)
         // The nodes would be refused too, after the old tasks have stopped. After other failures they may succeed, for
         // example with the service's stored login.
@@ -50,8 +49,6 @@ enum ImagePinning {
             task.containerSpec?.image = old.containerSpec?.image
             task.placement?.platforms = old.placement?.platforms
         }
-        let warning = LookupWarning(image: image, error: error, service: deployed?.name ?? "", deployed: old, new: task)
-        let lines: [String] = LookupWarning.lines([warning], isQuiet: invocation.isOn("quiet"))
-        return lines.isEmpty ? nil : lines.joined(separator: "\n")
+        return LookupWarning(image: image, error: error, service: deployed?.name ?? "", deployed: old, new: task)
     }
 }

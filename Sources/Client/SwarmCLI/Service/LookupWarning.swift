@@ -34,10 +34,12 @@ struct LookupWarning {
 
     private let image: String
     private let error: SwarmError
-    private let service: String
+    let service: String
     private let cause: Cause
     /// Nil unless the service's tasks go on with the image that they have.
     private var earlierImage: String?
+
+    var keepsEarlierImage: Bool { earlierImage != nil }
 
     /// For a service that had `deployed` and gets `new`.
     init(image: String, error: SwarmError, service: String, deployed: TaskSpec?, new: TaskSpec) {
@@ -74,6 +76,10 @@ struct LookupWarning {
         }
         guard !isQuiet, !isHosted, let first = warnings.first(where: { $0.earlierImage == nil }) else { return lines }
         return lines + [first.dockerText]
+    }
+
+    func show(_ invocation: Invocation) {
+        for line in Self.lines([self], isQuiet: invocation.isOn("quiet")) { invocation.console.complain(line) }
     }
 
     /// The warnings share a cause, and there is at least one.

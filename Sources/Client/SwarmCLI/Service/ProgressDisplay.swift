@@ -1,5 +1,15 @@
 import SwarmCore
 
+/// One line of progress; a line of the same key replaces the one before.
+package struct ProgressLine: Sendable, Equatable {
+    /// The longest error in a line.
+    static let errorColumns: Int = 75
+
+    package var key: String
+    package var text: String
+    package init(_ key: String, _ text: String) { (self.key, self.text) = (key, text) }
+}
+
 /// Turns progress lines into what is written: redrawn in place on a terminal, only changes elsewhere.
 package struct ProgressDisplay: Sendable {
     private let isTerminal: Bool

@@ -26,7 +26,7 @@ enum OutcomeKeeping {
         guard let config = RevisionConfig.all(of: intent.specs.namespace, in: StackState(configs: configs)).last,
             let record = RevisionRecord(config), record.revision.number == number
         else { return }
-        if outcome.reason != nil, account.refused.isEmpty, let reason = await judge(record, client).reason {
+        if case .failed = outcome, account.refused.isEmpty, let reason = await judge(record, client).reason {
             outcome = .failed(reason)
         }
         await keep(outcome, in: config, client)
@@ -59,7 +59,7 @@ enum OutcomeKeeping {
             let networks = try? await summaries.map(\.network)
         else { return .unknown }
         let judge: OutcomeJudge = OutcomeJudge(
-            services: seen.services, progress: seen.progress, networks: networks,
+            services: seen.values.map(\.service), progress: seen, networks: networks,
             now: Timestamp(nanoseconds: WallClock.nanoseconds))
         return judge.outcome(of: record.revision, deployedAt: record.config.createdAt)
     }

@@ -11,6 +11,10 @@ package struct StackAccount: Sendable {
     package var revision: Int?
     /// Of the revisions before that one.
     package var history: OutcomeHistory = OutcomeHistory()
+    /// What the revision lacks although its services do not show it.
+    var shortfall: String?
+    /// Whether the wait has ended, and found nothing wrong with the services.
+    var areServicesWorking = false
     private var done: [String] = []
     private var isUncertain = false
 
@@ -24,6 +28,8 @@ package struct StackAccount: Sendable {
 
     /// Nil if the error says nothing about the revision, as a timeout or a lost connection does not.
     func outcome(after error: any Error) -> RevisionOutcome? {
+        if let shortfall { return .incomplete(shortfall) }
+        if areServicesWorking { return nil }
         if (error as? CommandFailure)?.status == StackStatus.unsettled { return .failed("a service did not converge") }
         guard let first = refused.first, !wasRefusedWhole, !isUncertain else { return nil }
         return .failed("\(first) was refused")

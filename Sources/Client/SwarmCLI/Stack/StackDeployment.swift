@@ -8,11 +8,7 @@ import SwarmModel
 struct StackDeployment {
     /// Requests for services at the same time.
     static let requestsMax = 8
-    /// How often services are looked at.
-    static let pollMilliseconds: Int64 = 200
     static let timeoutStandard = "10m"
-    /// As Docker's client: how long tasks must stay as they are where the file says nothing.
-    static let monitorNanoseconds: Int64 = 5_000_000_000
 
     static let flags: [Flag] = [
         Flag(
@@ -34,13 +30,10 @@ struct StackDeployment {
     private var account = StackAccount()
     private var secretIDs: [String: ObjectID]
     private var configIDs: [String: ObjectID]
-    private var display: ProgressDisplay
-    private var deadline: Instant?
+    private let wait: Wait
+    private var follower: RolloutWait
     /// Whether the wait has ended at a canary's step.
     private(set) var isHeld = false
-    private var isInterrupted: Bool = false
-    /// By the services' keys, once their tasks run.
-    private var verdicts: [String: ServiceVerdict] = [:]
 
     init(_ intent: StackIntent, _ invocation: Invocation) throws {
         (self.intent, self.invocation) = (intent, invocation)
@@ -49,14 +42,19 @@ struct StackDeployment {
         transit = PortTransit(order, over: state)
         secretIDs = Dictionary(state.secrets.map { ($0.spec.name, $0.id) }) { first, _ in first }
         configIDs = Dictionary(state.configs.map { ($0.spec.name, $0.id) }) { first, _ in first }
-        display = ProgressDisplay(
-            isTerminal: invocation.console.isTerminal, columns: invocation.console.columns)
-        deadline = try StackClock.deadline(invocation)
+        wait = try Self.makeWait(invocation)
+        follower = RolloutWait(
+            wait, intent.specs.services, before: state.servicesByName, awaitsAll: order.waits,
+            stack: intent.specs.namespace)
     }
 
     private var client: EngineClient { invocation.client }
     private var stack: String { intent.specs.namespace }
     private var waits: Bool { order.waits }
+
+    static func makeWait(_ invocation: Invocation) throws(SwarmError) -> Wait {
+        Wait(invocation, limit: try .of(flag: "timeout", standard: timeoutStandard, invocation), isForStack: true)
+    }
 
     static func asksToWait(_ invocation: Invocation) -> Bool {
         invocation.isOn("wait") || invocation.flags.isSet("detach") && !invocation.isOn("detach")
@@ -68,18 +66,27 @@ struct StackDeployment {
             await OutcomeKeeping.finish(account.outcome(after: error), account, intent, client)
             throw error
         }
-        if waits, !isHeld, !isInterrupted { await OutcomeKeeping.finish(.converged, account, intent, client) }
+        if waits, !isHeld { await OutcomeKeeping.finish(.converged, account, intent, client) }
     }
 
     private mutating func deploy() async throws {
+        var addresses = StackAddresses()
+        var unreachable: [String] = []
         do {
             try await createBases()
             try await record()
             try await prune(order.removedFirst)
             try await rollOut()
-            let needed: [String] = isHeld || isInterrupted ? intent.plan.obsoleteProxies : []
-            for name in needed { say("Keeping service \(name) for the old tasks. The next deployment removes it.") }
-            try await prune(order.removedLast.filter { $0.kind != .service || !needed.contains($0.name) })
+            if waits {
+                unreachable = follower.reportVerdicts()
+                try await addresses.read(intent, follower.seen, wait)
+            }
+            // A service that has left the files may still do the work of one that does not work yet.
+            let works: Bool = (unreachable + addresses.failures + intent.shortfalls).isEmpty
+            let leaving: [String] = order.removedLast.filter { $0.kind == .service }.map(\.name)
+            let needed: [String] = !works ? leaving : isHeld ? intent.plan.obsoleteProxies : []
+            for name in needed { say("Keeping service \(name) until a deployment has finished.") }
+            if works { try await prune(order.removedLast.filter { $0.kind != .service || !needed.contains($0.name) }) }
         } catch let failure as CommandFailure {
             if account.wasRefusedWhole, let number = account.revision {
                 // If this fails, the revision only stays in the history.
@@ -92,7 +99,16 @@ struct StackDeployment {
         }
         try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
         await StackFirewalls.report(on: intent.specs, invocation)
-        if waits { try await StackAddresses.report(on: intent, verdicts, invocation) }
+        addresses.show(intent, invocation)
+        let left: String = intent.shortfalls.joined(separator: ", ").printable
+        if !addresses.failures.isEmpty { account.shortfall = "the edge refuses a route" }
+        // Without a revision of its own, the deployment says nothing about the last one.
+        if !left.isEmpty, account.revision != nil { account.shortfall = "not applied: " + left }
+        account.areServicesWorking = unreachable.isEmpty
+        let rest = "stack \(stack) is deployed except for \(left). The warnings above have the cause and the remedy."
+        let failures: [String] = unreachable + addresses.failures + (left.isEmpty ? [] : [rest])
+        guard !failures.isEmpty else { return }
+        throw CommandFailure(failures.joined(separator: "\n"), status: StackStatus.unsettled)
     }
 
     private var closedPorts: String {
@@ -169,70 +185,21 @@ struct StackDeployment {
 
     private mutating func rollOut() async throws {
         var rollout: StackRollout = order.rollout
-        var stableUntil: Instant?
-        var verdictWait = VerdictWait(hasTimeout: true)
-        var wait: StackWait = StackWait(intent.specs.services, awaitsAll: waits)
-        var watch: WaitWatch = WaitWatch(client)
-        var pulls: PullWatch = PullWatch(stack: stack)
-        var paths: PathWatch = PathWatch(.stack, stack)
-        Interrupt.watch()
-        defer { Interrupt.ignore() }
-        while true {
-            let ready = rollout.next()
-            if !ready.isEmpty {
-                try await apply(ready, &rollout)
-                continue
+        let before: [String: Service] = intent.snapshot.state.servicesByName
+        try await wait.until { [wait] in
+            while case let ready = rollout.next(), !ready.isEmpty { try await apply(ready, &rollout) }
+            if rollout.isApplied && (!waits || rollout.hasFailed) { return nil }
+            let progress = try await StackObservation.read(stack, after: before, client)
+            let isOver: Bool = await follower.observe(progress, &rollout)
+            wait.show(lines(rollout) + follower.transfers)
+            guard !isOver else { return nil }
+            let rest: [String] = unfinished(rollout)
+            let open = Wait.Pending(subjects: follower.subjects) {
+                ([$0] + rest).map(\.printable).joined(separator: "\n")
             }
-            if rollout.isApplied && (!waits || rollout.hasFailed) { break }
-            let pacer = PollPacer()
-            let services = try await Outage.outlast(invocation.console, until: deadline) { [stack, client] in
-                try await StackObservation.observe(stack, client)
-            }
-            rollout.receive(.observed(keyed(services)))
-            await pulls.refresh(invocation, isDone: rollout.isSettled)
-            show(rollout, services, pulls.lines + watch.volumeProgress.lines(for: invocation.console))
-            guard !rollout.hasFailed else { continue }
-            let now = StackClock.now
-            wait.observe(services, rollout, at: now)
-            let verdict: String? = await watch.reasonToStop(waitingFor: wait.subjects)
-            if let reason = wait.deadEnd ?? verdict {
-                throw await watch.failure(
-                    unfinished(reason, rollout), about: wait.subjects, status: StackStatus.unsettled)
-            }
-            if rollout.isSettled {
-                let until = stableUntil ?? now + stay(rollout)
-                stableUntil = rollout.isStable ? until : nil
-                if rollout.isStable && now >= until {
-                    verdicts = keyed(services).compactMapValues(\.verdict)
-                    let judged = intent.specs.services.compactMap { own in verdicts[own.key].map { ($0, own.spec) } }
-                    // The tasks run, so at the timeout the verdicts decide.
-                    if !verdictWait.isPending(judged, at: now) || deadline.map({ now >= $0 }) == true { break }
-                    for notice in verdictWait.notices(judged) { invocation.console.complain(notice) }
-                }
-            }
-            if Interrupt.happened {
-                guard rollout.waiting.isEmpty else {
-                    throw CommandFailure(unfinished("interrupted", rollout), status: StackStatus.interrupted)
-                }
-                invocation.console.print("Operation continuing in background.")
-                invocation.console.print("Use `swarmctl stack ps \(stack)` to check progress.")
-                (isInterrupted, verdicts) = (true, [:])
-                break
-            }
-            // Only a limit that the user has set ends the wait for a long move.
-            if !watch.volumeProgress.operations.isEmpty, !invocation.flags.isSet("timeout") {
-                deadline = try StackClock.deadline(invocation)
-            }
-            if let deadline, now >= deadline {
-                let time = invocation.flag("timeout") ?? Self.timeoutStandard
-                throw await watch.failure(
-                    unfinished("--timeout (\(time)) has expired", rollout), about: wait.subjects,
-                    status: StackStatus.timedOut)
-            }
-            await paths.check(invocation, isDone: false)
-            try await pacer.pause()
+            if let reason = follower.deadEnd { throw try await wait.failure(reason, open) }
+            return open
         }
-        if waits, !rollout.hasFailed { await paths.check(invocation, isDone: true) }
         for (key, message) in rollout.held {
             let line = "The update of \(stack)_\(key) is not finished: \(message)"
             isHeld = true
@@ -252,48 +219,21 @@ struct StackDeployment {
             }
             throw CommandFailure((failures + waiting).joined(separator: "\n"))
         }
-        throw await watch.failure(
+        throw await wait.watch.failure(
             (failures + waiting).map(\.printable).joined(separator: "\n"),
             about: rollout.failures.map { .service("\(stack)_\($0.key)") }, status: StackStatus.unsettled)
     }
 
-    /// How long tasks that run must still do so before they count.
-    private func stay(_ rollout: StackRollout) -> Duration {
-        let standard = Duration.nanoseconds(Self.monitorNanoseconds)
-        let created = Duration.nanoseconds(
-            intent.plan.monitorNanoseconds(standard: Self.monitorNanoseconds))
-        guard let youngest = rollout.youngest else { return created }
-        // Changed labels replace no task, and the nodes need a moment to look at a new port.
-        let labels: Duration = intent.plan.touchedServices.isEmpty ? .zero : .seconds(1)
-        // Clocks may differ: a task is taken for no younger than just begun, so that this stays within its bound.
-        let age = max(.zero, Timestamp(nanoseconds: WallClock.nanoseconds) - youngest)
-        return max(created, labels, standard - min(age, standard))
-    }
-
-    private func unfinished(_ reason: String, _ rollout: StackRollout) -> String {
-        var lines = [reason]
-        lines += rollout.rolling.map { key in
+    private func unfinished(_ rollout: StackRollout) -> [String] {
+        rollout.rolling.map { key in
             "service \(stack)_\(key) has not converged" + (rollout.complaint(key).map { ": \($0)" } ?? "")
-        }
-        lines += rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
-        return lines.map(\.printable).joined(separator: "\n")
+        } + rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
     }
 
-    private func keyed(_ services: [String: ServiceProgress]) -> [String: ServiceProgress] {
-        var result: [String: ServiceProgress] = [:]
-        for service in intent.specs.services { result[service.key] = services[service.spec.name] }
-        return result
-    }
-
-    private mutating func show(
-        _ rollout: StackRollout, _ services: [String: ServiceProgress], _ transfers: [ProgressLine]
-    ) {
-        guard !invocation.isOn("quiet") else { return }
+    private func lines(_ rollout: StackRollout) -> [ProgressLine] {
         var lines: [ProgressLine] = []
         for service in intent.specs.services {
-            guard let stage = rollout.stage(service.key), let progress = services[service.spec.name] else {
-                continue
-            }
+            guard let stage = rollout.stage(service.key), let progress = follower.seen[service.key] else { continue }
             guard rollout.isOpen(service.key), stage == .rolling || stage == .settled else { continue }
             var note: String = progress.isInPlace || progress.canary != nil ? "" : progress.complaint ?? ""
             if note.isEmpty, let verdict = progress.verdict, verdict.concernsClients,
@@ -301,14 +241,13 @@ struct StackDeployment {
             {
                 note = verdict.message ?? ""
             }
-            let words: String = progress.words + (note.isEmpty ? "" : " (\(note.ellipsis(Convergence.errorColumns)))")
+            let words: String = progress.words + (note.isEmpty ? "" : " (\(note.ellipsis(ProgressLine.errorColumns)))")
             lines.append(ProgressLine(service.key, "\(service.spec.name): \(words)"))
         }
         for (key, reason) in rollout.waiting where reason != StackRollout.turn {
             lines.append(ProgressLine(key, "\(stack)_\(key): waits for \(reason)"))
         }
-        invocation.console.write(display.show(lines + transfers))
-        invocation.console.flush()
+        return lines
     }
 
     // MARK: One service
@@ -397,5 +336,11 @@ struct StackDeployment {
     private func say(_ line: String) {
         invocation.console.print(line)
         invocation.console.flush()
+    }
+}
+
+extension StackState {
+    fileprivate var servicesByName: [String: Service] {
+        Dictionary(services.map { ($0.spec.name, $0) }) { first, _ in first }
     }
 }

@@ -9,10 +9,11 @@ enum StackImages {
 
     private typealias Outcome = (lookup: TagLookup, need: ServiceLogin.Need)
 
-    /// Returns what is known of each service's need for a login, by its name.
+    /// Returns what is known of each service's need for a login, by its name, and the services that keep an earlier
+    /// image because a lookup has failed.
     static func pin(
         _ specs: inout StackSpecs, over state: StackState, _ invocation: Invocation
-    ) async throws -> [String: ServiceLogin.Need] {
+    ) async throws -> (needs: [String: ServiceLogin.Need], outdated: [String]) {
         let when: String = invocation.flag("resolve-image") ?? "always"
         let old: [String: ServiceSpec] = Dictionary(state.services.map { ($0.spec.name, $0.spec) }) { first, _ in
             first
@@ -57,7 +58,7 @@ enum StackImages {
         let lines: [String] = LookupWarning.lines(
             failures, isQuiet: invocation.isOn("quiet"), isHosted: invocation.hosted != nil)
         for line in lines { invocation.console.complain(line) }
-        return needs
+        return (needs, failures.filter(\.keepsEarlierImage).map(\.service))
     }
 
     private static func lookUp(

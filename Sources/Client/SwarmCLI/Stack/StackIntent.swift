@@ -22,6 +22,8 @@ struct StackIntent {
     var projectMounts: [MountPlacement.Choice] = []
     /// The registry logins to send, by the services' names.
     var logins: [String: String] = [:]
+    /// What the files ask for and the deployment cannot bring about, such as `network shop_default`.
+    var shortfalls: [String] = []
 
     static let flags: [Flag] = [
         Flag(
@@ -56,13 +58,14 @@ struct StackIntent {
         var resolved = StackVersions.resolve(specs, over: snapshot.state, sameSecrets: same)
         snapshot.revisions.last?.revision.clearRemovedPlatforms(in: &resolved)
         try await StackExternals.check(resolved, snapshot.state, invocation.client)
-        let needs = try await StackImages.pin(&resolved, over: snapshot.state, invocation)
+        let (needs, outdated) = try await StackImages.pin(&resolved, over: snapshot.state, invocation)
         try await StackRenames.mark(&resolved, over: snapshot.state, invocation)
         keepProtections(in: &resolved, over: snapshot, isRevision: false, invocation)
         var intent = make(
             resolved, snapshot, prune: invocation.isOn("prune") ? .everything : .nothing, origin: "deploy")
         try RevisionConfig.require(base: invocation.hosted?.order.base, of: stack, in: snapshot.state)
         intent.projectMounts = choices
+        intent.shortfalls = outdated.map { "the image of service \($0)" }
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
         intent.logins = try await StackLogins.choose(for: intent, needs: needs, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
@@ -156,6 +159,6 @@ enum StackStatus {
     static let unsettled: Int32 = 3
     /// `--timeout` was over.
     static let timedOut: Int32 = 4
-    /// Ctrl-C while services had not been begun.
+    /// Ctrl-C ended a wait.
     static let interrupted: Int32 = 130
 }

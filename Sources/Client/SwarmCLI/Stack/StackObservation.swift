@@ -3,26 +3,42 @@ import SwarmClient
 import SwarmCore
 import SwarmModel
 
-/// Looks at all services of a stack at once.
+/// Looks at all services of a stack at once, or at one service.
 enum StackObservation {
-    /// How far each service is, by its name in the swarm.
-    static func observe(_ stack: String, _ client: EngineClient) async throws -> [String: ServiceProgress] {
-        try await read(stack, client).progress
-    }
-
-    static func read(_ stack: String, _ client: EngineClient) async throws
-        -> (services: [Service], progress: [String: ServiceProgress])
+    /// How far each service is, by its name in the swarm. `before` has the services as the command found them.
+    static func read(_ stack: String, after before: [String: Service] = [:], _ client: EngineClient) async throws
+        -> [String: ServiceProgress]
     {
         let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
+        return try await read(label, tasks: label, before, client).progress
+    }
+
+    static func read(service id: ObjectID, name: String, after before: [String: Service], _ client: EngineClient)
+        async throws -> (progress: ServiceProgress, nodes: [Node])
+    {
+        do {
+            let seen = try await read([(key: "id", value: id)], tasks: [(key: "service", value: id)], before, client)
+            if let progress = seen.progress.values.first { return (progress, seen.nodes) }
+        } catch let error as SwarmError where error.code == .notFound {}
+        throw CommandFailure("service \(name) was removed")
+    }
+
+    private static func read(
+        _ filters: [(key: String, value: String)], tasks: [(key: String, value: String)], _ before: [String: Service],
+        _ client: EngineClient
+    ) async throws -> (progress: [String: ServiceProgress], nodes: [Node]) {
         // Services first: tasks that are read later are never older than the spec that they are held against.
-        let services = try await client.services(filters: label, status: true)
-        async let all = client.tasks(filters: label)
-        async let current = client.tasks(filters: label + [(key: "_up-to-date", value: "true")])
-        async let nodes = client.nodes()
-        let upToDate = Set(try await current.map(\.id))
-        return (
-            services, ServiceProgress.all(services, tasks: try await all, current: upToDate, nodes: try await nodes)
-        )
+        let services = try await client.services(filters: filters, status: true).map {
+            $0.withoutUpdate(endedIn: before[$0.spec.name])
+        }
+        async let all = client.tasks(filters: tasks)
+        // In this list, a task that the swarm still waits for is starting, and says why.
+        async let upToDate = client.tasks(filters: tasks + [(key: "_up-to-date", value: "true")])
+        let nodes = try await client.nodes()
+        let current = try await upToDate
+        let ids = Set(current.map(\.id))
+        let known = try await current + all.filter { !ids.contains($0.id) }
+        return (ServiceProgress.all(services, tasks: known, current: ids, nodes: nodes), nodes)
     }
 
     /// The tasks of a stack that have not ended.
@@ -32,13 +48,7 @@ enum StackObservation {
     }
 }
 
-/// Deadlines of `--timeout`.
+/// The clock of all waits.
 enum StackClock {
     static var now: Instant { Instant(nanoseconds: WallClock.monotonicNanoseconds) }
-
-    /// Nil: no limit.
-    static func deadline(_ invocation: Invocation) throws(SwarmError) -> Instant? {
-        let nanoseconds = try GoDuration.parse(invocation.flag("timeout") ?? StackDeployment.timeoutStandard)
-        return nanoseconds == 0 ? nil : now + .nanoseconds(nanoseconds)
-    }
 }

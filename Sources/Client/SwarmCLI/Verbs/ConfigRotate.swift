@@ -35,10 +35,9 @@ enum ConfigRotate {
             console.complain("Warning: change the files of stack \(stack) too, or its next deployment undoes this")
         }
         for user in updated where !invocation.isOn("detach") && !user.spec.isJob {
-            if let problem = try await wait(for: user, toUse: id, invocation) {
+            if let problem = try await wait(for: user, invocation) {
                 problems.append("\(user.spec.name): \(problem)")
             }
-            if Interrupt.happened { throw CommandFailure("the wait was interrupted", status: StackStatus.interrupted) }
         }
         guard !problems.isEmpty else { return }
         throw CommandFailure(
@@ -46,15 +45,13 @@ enum ConfigRotate {
     }
 
     /// Returns what is not finished.
-    private static func wait(for user: Service, toUse id: ObjectID, _ invocation: Invocation) async throws -> String? {
-        let isQuiet: Bool = invocation.isOn("quiet")
-        if !isQuiet { invocation.console.print("Updating service \(user.spec.name)") }
-        do {
-            try await ConvergenceWait.run(user.id, name: user.spec.name, invocation, quiet: isQuiet)
-        } catch let failure as CommandFailure { return failure.message }
+    private static func wait(for user: Service, _ invocation: Invocation) async throws -> String? {
+        if !invocation.isOn("quiet") { invocation.console.print("Updating service \(user.spec.name)") }
+        let problem: String? = try await Wait.problem {
+            try await ServiceWait.run(user.id, name: user.spec.name, from: user, invocation)
+        }
+        guard problem == nil else { return problem }
         let now: Service = try await invocation.client.service(user.id)
-        if now.updateStatus?.describesCanary == true { return "its canary has not ended" }
-        let configs: [ConfigReference] = now.spec.taskTemplate.containerSpec?.configs ?? []
-        return configs.contains { $0.configID == id } ? nil : "the update was rolled back"
+        return now.updateStatus?.describesCanary == true ? "its canary has not ended" : nil
     }
 }

@@ -108,8 +108,8 @@ struct SecretRotate {
         // All services update at once, so the leader may have finished and monitored this one meanwhile.
         guard hasOutdatedTasks || service.updateStatus?.hasSucceeded != true else { return }
         if !isQuiet { invocation.console.print("Updating service \(name)") }
-        try await ConvergenceWait.run(
-            service.id, name: name, invocation, quiet: isQuiet, isRollback: service.updateStatus?.isRollback == true)
+        try await ServiceWait.run(
+            service.id, name: name, invocation, isRollback: service.updateStatus?.isRollback == true)
     }
 
     private static func list(_ tasks: [String]) -> String {

@@ -27,7 +27,9 @@ struct Outage: Sendable {
             do { return try await read() } catch let error as SwarmError where isTemporary(error) {
                 let (now, isFirst): (Instant, Bool) = (StackClock.now, outage.start == nil)
                 guard outage.retries(after: error, at: now), now <= deadline ?? now, !Interrupt.happened else {
-                    throw CommandFailure("stopped waiting, and the result is unknown: \(error.description)")
+                    throw CommandFailure(
+                        "stopped waiting, and the result is unknown: \(error.description)",
+                        status: Interrupt.happened ? StackStatus.interrupted : 1)
                 }
                 if isFirst {
                     console.complain("Still waiting, although no manager answers: \(error.message.printable)")

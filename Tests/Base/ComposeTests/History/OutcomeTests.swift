@@ -88,6 +88,13 @@ import Testing
         #expect(scene.outcome() == .failed("service st_web was unreachable"))
     }
 
+    @Test func `an edit that was not applied stays a failure although the services work`() {
+        let outcome = RevisionOutcome.incomplete("not applied: network st_default")
+        let known = history([(outcome.labelValue, nil)])
+        #expect(known[1] == outcome && outcome.name == "failed" && !known.isOpen)
+        #expect(outcome.followed(by: .converged) == .converged)
+    }
+
     /// Each revision has its own label, and that about its predecessor.
     private func history(_ labels: [(own: String?, predecessor: String?)]) -> OutcomeHistory {
         OutcomeHistory(

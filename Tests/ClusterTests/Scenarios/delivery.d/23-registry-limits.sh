@@ -69,15 +69,16 @@ is "the tasks" "$first" "$(tasks)"
 echo "== a deployment says that it keeps the earlier image"
 publish 2
 keeps() { says "service limits_app keeps its earlier image.*$1"; ! finds independently "$work/out" || fail "Docker's warning"; }
-deploy 1 --wait
+exits() { local status=0; "${@:2}" || status=$?; is "the status without the new image" "$1" $status; }
+exits 3 deploy 1 --wait
 keeps 'has moved to sha256.*pull rate limit'
 says 'limits pulls.*mirror'
 ctl stack plan -q --with-registry-auth -c "$work/stack.yml" limits 2>"$work/out" >/dev/null
 keeps 'pull rate limit'
-ctl service update -dq --with-registry-auth --image $image limits_app 2>"$work/out" >/dev/null
+exits 1 ctl service update -dq --with-registry-auth --image $image limits_app 2>"$work/out" >/dev/null
 keeps 'pull rate limit'
 costs 3 "three refusals"
-ctl stack deploy -q --with-registry-auth=false -c "$work/stack.yml" limits 2>"$work/out"
+exits 3 ctl stack deploy -q --with-registry-auth=false -c "$work/stack.yml" limits 2>"$work/out"
 keeps 'access denied'
 plan=$(jq -n --rawfile file "$work/stack.yml" '{Files: {"stack.yml": ($file | @base64)}}' |
   api 1 /swarmd/stacks/limits/plan --json @- | jq -r .ID)
@@ -110,7 +111,7 @@ create anonymous "${on_third[@]}" $image sleep 999
 eventually 30 "the missing login" is_rejected registry-login-required
 ctl service rm missing anonymous limited >/dev/null
 htpasswd -Bbn ci second >"$work/passwords"
-deploy 1
+exits 3 deploy 1
 keeps 'refused the credentials'
 says 'login has expired'
 create expired --with-registry-auth "${on_third[@]}" $image sleep 999

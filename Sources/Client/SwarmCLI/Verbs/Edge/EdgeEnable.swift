@@ -63,10 +63,10 @@ struct EdgeEnable {
             try EdgeVerbs.show(await client.post(EdgeVerbs.certificatesPath + "/import", body: body), invocation)
         }
         try await deploy(change, proxies, over: existing, takeover)
-        if takeover != nil || !invocation.isOn("detach") { try await wait() }
+        if takeover != nil || !invocation.isOn("detach") { try await wait(from: existing) }
         if let takeover {
             try await takeover.movePorts(client)
-            if !invocation.isOn("detach") { try await wait() }
+            if !invocation.isOn("detach") { try await wait(from: existing) }
             invocation.console.complain("Check your sites, then run `swarmctl service rm \(takeover.old.spec.name)`.")
         }
         invocation.console.print(EdgeService.name)
@@ -183,7 +183,7 @@ struct EdgeEnable {
         if existing == nil || invocation.flags.isSet("image"), !invocation.isOn("no-resolve-image") {
             let pinned = try await ImagePinning.pin(&spec, invocation)
             auth = pinned.auth
-            if let warning = pinned.warning { warnings.append(warning) }
+            pinned.warning?.show(invocation)
         }
         if let existing {
             guard spec != existing.spec || auth != nil else { return }
@@ -194,14 +194,8 @@ struct EdgeEnable {
         for warning in warnings { invocation.console.complain(warning) }
     }
 
-    /// Unlike `service update`, it fails after a rollback, an interrupt, or with no task at all.
-    private func wait() async throws {
-        let asked: Service = try await Outage.outlast(invocation.console) { try await client.service(EdgeService.name) }
-        try await ConvergenceWait.run(asked.id, name: EdgeService.name, invocation, quiet: invocation.isOn("quiet"))
-        let tasks: [SwarmTask] = try await client.tasks(filters: [(key: "service", value: asked.id)])
-        guard !Interrupt.happened,
-            tasks.contains(where: { $0.desiredState == .running && $0.status.state == .running }),
-            try await client.service(asked.id).spec == asked.spec
-        else { throw CommandFailure("the edge does not run as asked. `swarmctl explain edge` shows why") }
+    private func wait(from before: Service?) async throws {
+        let edge: Service = try await Outage.outlast(invocation.console) { try await client.service(EdgeService.name) }
+        try await ServiceWait.run(edge.id, name: EdgeService.name, from: before, invocation)
     }
 }

@@ -138,19 +138,19 @@ enum IdentityVerbs {
     }
 
     private static func awaitTasks(_ invocation: Invocation, after outcome: String) async throws {
-        let deadline: ContinuousClock.Instant = .now + renewalTimeout
-        let isForced: Bool = invocation.isOn("force")
-        while true {
+        let wait = Wait(invocation, limit: Wait.Limit(duration: renewalTimeout))
+        try await wait.until {
             let behind: [TaskIdentityStatus] = try await tasks(invocation).filter(\.isBehind)
-            if behind.isEmpty { return }
-            if ContinuousClock.now >= deadline || isForced && behind.allSatisfy({ $0.error != nil }) {
-                let lines: String = behind.prefix(10).map(\.summary).joined(separator: "; ")
-                if isForced { return invocation.console.complain("WARNING: not renewed: " + lines) }
-                throw CommandFailure(
-                    "\(outcome), and these tasks are not known to be up to date: \(lines). Run `swarmctl doctor` on "
-                        + "their nodes; `identity rotate --force` goes on without them")
+            if behind.isEmpty { return nil }
+            let lines: String = behind.prefix(10).map(\.summary).joined(separator: "; ")
+            if invocation.isOn("force"), wait.isOverdue || behind.allSatisfy({ $0.error != nil }) {
+                invocation.console.complain("WARNING: not renewed: " + lines)
+                return nil
             }
-            try await Task.sleep(for: .milliseconds(200))
+            return Wait.Pending { _ in
+                "\(outcome), and these tasks are not known to be up to date: \(lines). Run `swarmctl doctor` on "
+                    + "their nodes; `identity rotate --force` goes on without them"
+            }
         }
     }
 }

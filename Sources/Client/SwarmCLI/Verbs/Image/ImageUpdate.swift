@@ -88,9 +88,7 @@ struct ImageUpdate {
         let warnings: [String] = try await ServiceUpdater.update(
             service, to: spec, registryAuth: login(for: target.image), using: client)
         for warning in warnings { invocation.console.complain(warning) }
-        var cause: String = ""
-        do { try await wait(isRollback: false) } catch let failure as CommandFailure { cause = failure.message + "\n" }
-        guard !Interrupt.happened else { throw CommandFailure("interrupted: the update of \(name) goes on") }
+        var cause: String = try await wait(from: service, isRollback: false)
         let now: Service = try await client.service(service.id)
         if now.spec.taskTemplate.containerSpec?.image == target.image {
             guard !cause.isEmpty else {
@@ -98,13 +96,15 @@ struct ImageUpdate {
                 return invocation.console.print("\(verb) \(name) from \(present) to \(target.image).")
             }
             try await ServiceVerbs.rollBack(now, invocation)
-            do { try await wait(isRollback: true) } catch { cause += FleetWait.text(of: error) + "\n" }
+            cause += try await wait(from: now, isRollback: true)
         }
         throw CommandFailure(cause + "The update to \(target.image) failed, and \(name) went back to \(present).")
     }
 
-    private func wait(isRollback: Bool) async throws {
-        try await ConvergenceWait.run(
-            service.id, name: name, invocation, quiet: invocation.isOn("quiet"), isRollback: isRollback)
+    /// Returns the lines that say why it has failed.
+    private func wait(from before: Service, isRollback: Bool) async throws -> String {
+        try await Wait.problem {
+            try await ServiceWait.run(service.id, name: name, from: before, invocation, isRollback: isRollback)
+        }.map { $0 + "\n" } ?? ""
     }
 }

@@ -28,9 +28,9 @@ enum NetworkKeys {
         _ = try await invocation.client.bytes(
             .post, path + "/rotate", invocation.isOn("force") ? ["force": "true"] : [:])
         guard !invocation.isOn("detach") else { return }
-        let deadline = ContinuousClock.now + rotationTimeout
-        while true {
-            let status = try await Outage.outlast(invocation.console) { try await Self.status(invocation) }
+        let wait = Wait(invocation, limit: Wait.Limit(duration: rotationTimeout))
+        try await wait.until {
+            let status = try await Self.status(invocation)
             guard status.generation >= generation else {
                 throw CommandFailure("the leader changed before the rotation began; run the command again")
             }
@@ -39,15 +39,15 @@ enum NetworkKeys {
                 for node in status.nodes where node.state == .down {
                     invocation.console.complain("WARNING: \(node.hostname) is down and gets a new key when it returns")
                 }
-                return invocation.console.print("Keys rotated to generation \(status.generation)")
+                invocation.console.print("Keys rotated to generation \(status.generation)")
+                return nil
             }
-            guard ContinuousClock.now < deadline, unfinished.allSatisfy({ $0.error == nil }) else {
-                let lines = unfinished.prefix(10).map { "\n  \($0.hostname): \($0.error ?? "still uses its old key")" }
-                throw CommandFailure(
-                    "the rotation has not finished, and traffic continues with the old keys. Run `swarmctl doctor "
-                        + "--cluster` to find the cause:" + lines.joined())
-            }
-            try await Task.sleep(for: .milliseconds(200))
+            let lines = unfinished.prefix(10).map { "\n  \($0.hostname): \($0.error ?? "still uses its old key")" }
+            let text =
+                "the rotation has not finished, and traffic continues with the old keys. Run `swarmctl doctor "
+                + "--cluster` to find the cause:" + lines.joined()
+            guard unfinished.allSatisfy({ $0.error == nil }) else { throw CommandFailure(text) }
+            return Wait.Pending { _ in text }
         }
     }
 

@@ -78,7 +78,6 @@ enum NodeDrainWait {
     ]
 
     private static let defaultTimeout: String = "10m"
-    private static let pollInterval: Duration = .milliseconds(250)
     private static let listedTasksMax: Int = 20
 
     /// Returns nil without `--wait`, and throws if the flags do not fit the node's new spec.
@@ -95,67 +94,54 @@ enum NodeDrainWait {
 
     static func run(_ nodeID: ObjectID, timeout: Duration, _ invocation: Invocation) async throws {
         let (client, name): (EngineClient, String) = (invocation.client, invocation.arguments[0])
-        let console: Console = invocation.console
-        var deadline: Instant = StackClock.now + timeout
+        let wait = Wait(invocation, limit: Wait.Limit(duration: timeout, flag: "wait-timeout"))
         var progress: NodeDrainProgress = NodeDrainProgress()
-        var watch: WaitWatch = WaitWatch(client)
         var boundByTask: [ObjectID: Bool] = [:]
         var (volumes, nextVolumePoll): (DrainedVolumes, Instant) = (DrainedVolumes(), StackClock.now)
         var staying: Explanation.Finding?
-        var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
-        while true {
-            let isOverdue: Bool = StackClock.now >= deadline
-            do {
-                let node: Node = try await client.node(nodeID)
-                let open: [SwarmTask] = try await poll(node, &progress, except: staying, client)
-                if StackClock.now >= nextVolumePoll {
-                    let isAffected: Bool = volumes.hasVolumes || open.contains(where: \.spec.mountsLocalVolume)
-                    volumes.observe(isAffected ? try await statuses(client) : [], on: node.id, open: open)
-                    nextVolumePoll = StackClock.now + DrainedVolumes.pollInterval
-                    console.write(display.show(volumes.progress.lines(for: console)))
-                    console.flush()
-                    // Only a limit that the user has set ends the wait for a long move.
-                    if volumes.isBusy, !invocation.flags.isSet("wait-timeout") { deadline = StackClock.now + timeout }
-                    if !volumes.isBusy, staying != nil || open.contains(where: { mayBeBound($0, to: node) }) {
-                        staying = await boundTasks(on: node, client)
-                    }
-                }
-                for task in open where task.status.state == .pending && task.status.err != nil {
-                    guard boundByTask[task.id] == nil else { continue }
-                    let explanation: Explanation? = try? await watch.explain(.task(task))
-                    boundByTask[task.id] = explanation?.findings.contains { NodeDrainProgress.isBound($0, to: node) }
-                }
-                let waiting: [SwarmTask] = open.filter { task in
-                    let isBound: Bool = boundByTask[task.id] == true || volumes.heldTasks.contains(task.id)
-                    return !isBound || volumes.isBusy || task.status.state != .pending
-                }
-                guard !waiting.isEmpty || !volumes.awaited.isEmpty else {
-                    try await warn(about: open, on: node, invocation)
-                    guard let staying else { return }
-                    let lines: [String] = ["node \(name) is not empty: \(staying.message)"] + staying.remedies
-                    throw CommandFailure(lines.map(\.printable).joined(separator: "\n"))
-                }
-                let subjects: [WaitSubject] = waiting.map { .task($0) }
-                let verdict: String? = await watch.reasonToStop(waitingFor: subjects)
-                let reason: String? = volumes.failure?.printable ?? (volumes.isBusy ? nil : verdict)
-                if isOverdue || reason != nil {
-                    let limit: String = invocation.flags.text("wait-timeout") ?? defaultTimeout
-                    let cause: String = reason.map { ": \($0)" } ?? " after \(limit)"
-                    let rest: String =
-                        waiting.isEmpty
-                        ? "these volumes remain: \(volumes.awaited.joined(separator: ", ").printable)"
-                        : "these tasks remain:\n\(try await list(waiting, client))"
-                    throw await watch.failure(
-                        "node \(name) is not drained\(cause). The drain continues; \(rest)", about: subjects)
-                }
-            } catch let error as SwarmError {
-                if error.code == .notFound { throw CommandFailure("stopped waiting: node \(name) was removed") }
-                // The managers may be electing a leader.
-                guard Outage.isTemporary(error), !isOverdue else {
-                    throw CommandFailure(error.description)
+        try await wait.until {
+            let node: Node = try await read(nodeID, name: name, client)
+            let open: [SwarmTask] = try await poll(node, &progress, except: staying, client)
+            if StackClock.now >= nextVolumePoll {
+                let isAffected: Bool = volumes.hasVolumes || open.contains(where: \.spec.mountsLocalVolume)
+                volumes.observe(isAffected ? try await statuses(client) : [], on: node.id, open: open)
+                nextVolumePoll = StackClock.now + DrainedVolumes.pollInterval
+                wait.show(volumes.progress.lines(for: invocation.console))
+                if !volumes.isBusy, staying != nil || open.contains(where: { mayBeBound($0, to: node) }) {
+                    staying = await boundTasks(on: node, client)
                 }
             }
-            try await Task.sleep(for: pollInterval)
+            for task in open where task.status.state == .pending && task.status.err != nil {
+                guard boundByTask[task.id] == nil else { continue }
+                let explanation: Explanation? = try? await wait.watch.explain(.task(task))
+                boundByTask[task.id] = explanation?.findings.contains { NodeDrainProgress.isBound($0, to: node) }
+            }
+            let waiting: [SwarmTask] = open.filter { task in
+                let isBound: Bool = boundByTask[task.id] == true || volumes.heldTasks.contains(task.id)
+                return !isBound || volumes.isBusy || task.status.state != .pending
+            }
+            guard !waiting.isEmpty || !volumes.awaited.isEmpty else {
+                try await warn(about: open, on: node, invocation)
+                return nil
+            }
+            let names: String = volumes.awaited.joined(separator: ", ").printable
+            let pending = Wait.Pending(subjects: waiting.map { .task($0) }, isMovingData: volumes.isBusy) { reason in
+                let rest: String =
+                    waiting.isEmpty ? "volumes remain: \(names)" : "tasks remain:\n\(try await list(waiting, client))"
+                return "node \(name) is not drained: \(reason). The drain continues; these \(rest)"
+            }
+            if let reason = volumes.failure { throw try await wait.failure(reason.printable, pending) }
+            return pending
+        }
+        guard let staying else { return }
+        let lines: [String] = ["node \(name) is not empty: \(staying.message)"] + staying.remedies
+        throw CommandFailure(lines.map(\.printable).joined(separator: "\n"))
+    }
+
+    private static func read(_ id: ObjectID, name: String, _ client: EngineClient) async throws -> Node {
+        do { return try await client.node(id) } catch {
+            guard error.code == .notFound else { throw error }
+            throw CommandFailure("stopped waiting: node \(name) was removed")
         }
     }
 

@@ -5,7 +5,6 @@ import SwarmModel
 
 /// `swarmctl service runs`, `trigger`, `retry` and `cancel`.
 enum JobVerbs {
-    private static let pollInterval: Duration = .milliseconds(250)
     private static let wait = Flag("wait", .bool, "Wait for the run to end, and fail unless it succeeds")
 
     static let runs = Command(
@@ -76,26 +75,25 @@ enum JobVerbs {
         let instant = try await report(on: services[0], client).runs.first { $0.number == number }?.scheduledAt
         var failures: [String] = []
         var failedTasks: [WaitSubject] = []
-        var watch: WaitWatch = WaitWatch(client)
+        let wait = Wait(invocation)
         for (index, service) in services.enumerated() {
             // Newest first, and a retry has the instant of the run that it repeats.
             func find() async throws -> JobReport.Run {
-                let runs = try await Outage.outlast(invocation.console) { try await report(on: service, client).runs }
+                let runs = try await report(on: service, client).runs
                 guard let run = runs.first(where: { $0.scheduledAt == instant }) else {
                     throw CommandFailure("the run of \(service.spec.name) has left its history: raise cron.history")
                 }
                 return run
             }
-            var run = try await find()
-            while invocation.isOn("wait"), run.endedAt == nil {
+            var run = try await Outage.outlast(invocation.console, find)
+            try await wait.until {
+                guard invocation.isOn("wait") else { return nil }
+                run = try await find()
+                guard run.endedAt == nil else { return nil }
+                let lines = failures + ["\(service.spec.name): run \(run.number) has not ended: "]
                 // This run may wait for that of a job that is named later.
                 let open: [WaitSubject] = services[index...].map { .service($0.id) }
-                if let reason = await watch.reasonToStop(waitingFor: open) {
-                    failures.append("\(service.spec.name): run \(run.number) has not ended: \(reason)")
-                    throw await watch.failure(failures.joined(separator: "\n"), about: failedTasks + open)
-                }
-                try await Task.sleep(for: pollInterval)
-                run = try await find()
+                return Wait.Pending(subjects: open) { lines.joined(separator: "\n") + $0 }
             }
             let line = "\(service.spec.name): run \(run.number) \(run.state)" + RunListing.suffix(run.reason)
             if run.endedAt == nil || run.state == "succeeded" {
@@ -105,7 +103,9 @@ enum JobVerbs {
                 failedTasks += run.tasks.reversed().map { .task(id: $0) }
             }
         }
-        guard failures.isEmpty else { throw await watch.failure(failures.joined(separator: "\n"), about: failedTasks) }
+        guard failures.isEmpty else {
+            throw await wait.watch.failure(failures.joined(separator: "\n"), about: failedTasks)
+        }
     }
 
     private static func printLogs(of number: String, _ report: JobReport, _ invocation: Invocation) async throws {

@@ -5,8 +5,6 @@ import SwarmModel
 
 /// `swarmctl service rebalance` and `reassign`.
 enum PlacementVerbs {
-    private static let pollInterval: Duration = .milliseconds(500)
-
     static let rebalance = Command(
         "rebalance", "Move a service's tasks until they are spread evenly", usage: "[OPTIONS] SERVICE",
         arguments: .exactly(1),
@@ -63,12 +61,9 @@ enum PlacementVerbs {
     {
         var states = Dictionary(first.moves.map { ($0.id, $0.state) }) { old, _ in old }
         var failed: [WaitSubject] = []
-        var watch: WaitWatch = WaitWatch(invocation.client)
-        while true {
-            try await Task.sleep(for: pollInterval)
-            let report: RebalanceReport = try await Outage.outlast(invocation.console) {
-                try await invocation.client.get(path, ["plan": "false"], as: RebalanceReport.self)
-            }
+        let wait = Wait(invocation)
+        try await wait.until {
+            let report = try await invocation.client.get(path, ["plan": "false"], as: RebalanceReport.self)
             for move in report.moves where states.updateValue(move.state, forKey: move.id) != move.state {
                 invocation.console.print("\(move.text) \(move.state)")
                 if move.state == "failed", let id = move.id { failed.append(.task(id: id)) }
@@ -78,13 +73,14 @@ enum PlacementVerbs {
             }
             let ending: String? =
                 report.obstacle ?? (report.failures.isEmpty ? nil : report.failures.joined(separator: "; "))
-            if let cause = report.isRequested ? await watch.reasonToStop(waitingFor: open) : ending {
-                throw await watch.failure(
-                    "rebalancing of service \(name) is incomplete: \(cause.printable)", about: open + failed)
+            let pending = Wait.Pending(subjects: report.isRequested ? open : open + failed) {
+                "rebalancing of service \(name) is incomplete: \($0.printable)"
             }
-            guard !report.isRequested else { continue }
-            return invocation.console.print("\(name): rebalanced")
+            guard !report.isRequested else { return pending }
+            if let ending { throw try await wait.failure(ending, pending) }
+            return nil
         }
+        invocation.console.print("\(name): rebalanced")
     }
 }
 

@@ -23,7 +23,7 @@ extension ServiceVerbs {
         StrayLabels.warn(invocation, suffix: "")
         let image = invocation.arguments.first
         var auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
-        var doubt: String?
+        var doubt: LookupWarning?
         if !flags.isOn("no-resolve-image"), !spec.isExternal {
             (auth, doubt) = try await ImagePinning.pin(&spec, invocation)
         } else {
@@ -31,11 +31,11 @@ extension ServiceVerbs {
         }
         let consent: Query = DataPreflight.query(invocation, for: spec, after: nil)
         let created = try await client.createService(spec, query: consent, registryAuth: auth)
-        if let doubt { invocation.console.complain(doubt) }
+        doubt?.show(invocation)
         for warning in created.warnings { invocation.console.complain(warning) }
         invocation.console.print(created.id)
         guard !flags.isOn("detach") else { return }
-        try await ConvergenceWait.run(created.id, name: created.id, invocation, quiet: flags.isOn("quiet"))
+        try await ServiceWait.run(created.id, name: created.id, invocation)
     }.endingFlagsAtArguments()
 
     /// A service with outside addresses needs no image.
@@ -51,6 +51,7 @@ extension ServiceVerbs {
         let (client, flags) = (invocation.client, invocation.flags)
         let name = invocation.arguments[0]
         let service = try await client.service(name)
+        var doubt: LookupWarning?
         if flags.isOn("rollback") {
             let others = ServiceFlags.update.map(\.name).filter {
                 !["rollback", "detach", "quiet"].contains($0)
@@ -73,7 +74,7 @@ extension ServiceVerbs {
                 invocation.console.complain(line)
             }
             var query: Query = ["registryAuthFrom": "spec"]
-            var (auth, doubt): (String?, String?)
+            var auth: String?
             if flags.isOn("with-registry-auth") {
                 auth = RegistryLogin.header(for: spec.taskTemplate.containerSpec?.image ?? "")
                 query = [:]
@@ -88,7 +89,7 @@ extension ServiceVerbs {
                 }
             }
             if flags.isOn("dry-run") {
-                if let doubt { invocation.console.complain(doubt) }
+                doubt?.show(invocation)
                 let logins: [String: String] = auth.map { [spec.name: $0] } ?? [:]
                 return try await Rehearsal.dryRun([.service(spec: spec)], logins: logins, invocation)
             }
@@ -96,12 +97,16 @@ extension ServiceVerbs {
             query = DataPreflight.query(invocation, for: spec, after: service.spec, adding: query)
             let warnings = try await ServiceUpdater.update(
                 service, to: spec, query: query, registryAuth: auth, using: client)
-            for warning in [doubt].compactMap({ $0 }) + warnings { invocation.console.complain(warning) }
+            doubt?.show(invocation)
+            for warning in warnings { invocation.console.complain(warning) }
         }
         invocation.console.print(name)
-        guard !flags.isOn("detach") else { return }
-        try await ConvergenceWait.run(
-            service.id, name: name, invocation, quiet: flags.isOn("quiet"), isRollback: flags.isOn("rollback"))
+        if !flags.isOn("detach") {
+            try await ServiceWait.run(
+                service.id, name: name, from: service, invocation, isRollback: flags.isOn("rollback"))
+        }
+        guard doubt?.keepsEarlierImage == true else { return }
+        throw CommandFailure("service \(name) is updated except for its image. The warning above has the cause.")
     }
 }
 

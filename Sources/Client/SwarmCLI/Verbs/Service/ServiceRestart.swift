@@ -17,10 +17,11 @@ enum ServiceRestart {
                 started.append(service)
             } catch { errors.append("\(service.spec.name): \(error)") }
         }
-        for service in started where !invocation.isOn("detach") && !Interrupt.happened {
-            do { try await wait(for: service, invocation) } catch {
-                errors.append("\(service.spec.name): \((error as? CommandFailure)?.message ?? "\(error)")")
+        for service in started where !invocation.isOn("detach") {
+            let problem: String? = try await Wait.problem {
+                try await ServiceWait.run(service.id, name: service.spec.name, from: service, invocation)
             }
+            if let problem { errors.append("\(service.spec.name): \(problem)") }
         }
         guard errors.isEmpty else { throw CommandFailure(errors.joined(separator: "\n")) }
     }
@@ -106,11 +107,5 @@ enum ServiceRestart {
                 "Warning: \(spec.name) has no image digest, so its new tasks run the image that is now tagged \(image)")
         }
         for warning in warnings { console.complain(warning) }
-    }
-
-    private static func wait(for service: Service, _ invocation: Invocation) async throws {
-        try await ConvergenceWait.run(service.id, name: service.spec.name, invocation, quiet: invocation.isOn("quiet"))
-        guard try await invocation.client.service(service.id).updateStatus?.isRollback == true else { return }
-        throw CommandFailure("the restart was rolled back")
     }
 }

@@ -89,8 +89,7 @@ enum ServiceVerbs {
         }
         invocation.console.print(name)
         guard !invocation.isOn("detach") else { return }
-        try await ConvergenceWait.run(
-            service.id, name: name, invocation, quiet: invocation.isOn("quiet"), isRollback: true)
+        try await ServiceWait.run(service.id, name: name, from: service, invocation, isRollback: true)
     }
 
     /// Asks the engine to swap the spec with the one before.
@@ -134,26 +133,21 @@ enum ServiceVerbs {
             if let spec = try? scaling(service.spec, to: replicas) { updates.append((service.spec, spec)) }
         }
         try await DataPreflight.run(updates, invocation)
-        var scaled: [(id: String, name: String)] = []
+        var scaled: [(id: String, name: String, before: Service?)] = []
         var complaints: [String] = []
         for (name, replicas) in wanted {
             do {
-                let (id, count) = try await scaleOne(
-                    name, read: services.removeValue(forKey: name), to: replicas, invocation)
+                let before = services.removeValue(forKey: name)
+                let (id, count) = try await scaleOne(name, read: before, to: replicas, invocation)
                 invocation.console.print("\(name) scaled to \(count)")
-                scaled.append((id: id, name: name))
+                scaled.append((id: id, name: name, before: before))
             } catch {
                 complaints.append("\(name): \((error as? SwarmError)?.description ?? "\(error)")")
             }
         }
-        if !invocation.isOn("detach") {
-            for service in scaled {
-                do {
-                    try await ConvergenceWait.run(service.id, name: service.name, invocation, quiet: false)
-                } catch let failure as CommandFailure {
-                    complaints.append("\(service.name): \(failure.message)")
-                }
-            }
+        for (id, name, before) in scaled where !invocation.isOn("detach") {
+            let problem = try await Wait.problem { try await ServiceWait.run(id, name: name, from: before, invocation) }
+            if let problem { complaints.append("\(name): \(problem)") }
         }
         guard complaints.isEmpty else { throw CommandFailure(complaints.joined(separator: "\n")) }
     }

@@ -16,12 +16,11 @@ extension StackVerbs {
         ]
     ) { invocation in
         let waits = invocation.isOn("wait") || invocation.flags.isSet("detach") && !invocation.isOn("detach")
-        let deadline = try StackClock.deadline(invocation)
+        let wait = try StackDeployment.makeWait(invocation)
         var complaints: [String] = []
         for stack in invocation.arguments {
             let removal = StackRemoval(
-                stack: stack, client: invocation.client, console: invocation.console, waits: waits,
-                deadline: deadline)
+                stack: stack, client: invocation.client, console: invocation.console, waits: waits, wait: wait)
             do {
                 complaints += try await removal.run()
             } catch let error as SwarmError {
@@ -38,7 +37,7 @@ private struct StackRemoval {
     let client: EngineClient
     let console: Console
     let waits: Bool
-    let deadline: Instant?
+    let wait: Wait
 
     /// - Returns: what could not be removed, in words.
     func run() async throws -> [String] {
@@ -91,7 +90,7 @@ private struct StackRemoval {
             console.flush()
             complaints += await withTaskGroup(of: [String].self) { group in
                 for service in batch {
-                    group.addTask { await remove("service", service.id, service.name, quietly: true) }
+                    group.addTask { [client] in await Self.remove("service", service.id, service.name, client) }
                 }
                 return await group.reduce(into: []) { $0 += $1 }
             }
@@ -104,6 +103,10 @@ private struct StackRemoval {
             console.print("Removing \(kind) \(name)")
             console.flush()
         }
+        return await Self.remove(kind, id, name, client)
+    }
+
+    private static func remove(_ kind: String, _ id: String, _ name: String, _ client: EngineClient) async -> [String] {
         do {
             try await client.remove(kind, id)
             return []
@@ -115,25 +118,22 @@ private struct StackRemoval {
 
     /// - Returns: the tasks that cannot be seen to stop because their node is down, in words.
     private func untilEnded(_ services: Set<ObjectID>) async throws -> [String] {
-        while true {
-            let left = try await Outage.outlast(console, until: deadline) {
-                try await StackObservation.live(stack, client).filter { services.contains($0.serviceID ?? "") }
-            }
-            guard !left.isEmpty else { return [] }
-            let hosts: [Node] = try await Outage.outlast(console, until: deadline) { try await client.nodes() }
-                .filter { node in left.contains { $0.nodeID == node.id } }
-            if !hosts.isEmpty, hosts.allSatisfy({ $0.status.state == "down" }) {
-                return hosts.map { node in
-                    "stack \(stack): node \((node.description.hostname ?? node.id).printable) is down; "
-                        + "its tasks stop when it returns"
+        var stranded: [String] = []
+        try await wait.until {
+            let left = try await StackObservation.live(stack, client).filter { services.contains($0.serviceID ?? "") }
+            guard !left.isEmpty else { return nil }
+            let hosts: [Node] = try await client.nodes().filter { node in left.contains { $0.nodeID == node.id } }
+            guard !hosts.isEmpty, hosts.allSatisfy({ $0.status.state == "down" }) else {
+                // A task that stops needs no judging, only its explanation at the timeout.
+                return Wait.Pending(subjects: wait.isOverdue ? left.map { .task($0) } : []) { [stack] in
+                    "stack \(stack): \($0) and \(left.count) tasks have not stopped; repeat the command to continue"
                 }
             }
-            if let deadline, StackClock.now >= deadline {
-                throw await WaitWatch(client).failure(
-                    "stack \(stack): --timeout has expired and \(left.count) tasks have not stopped; repeat the "
-                        + "command to continue", about: left.map { .task($0) }, status: StackStatus.timedOut)
+            stranded = hosts.map {
+                "stack \(stack): node \($0.displayName.printable) is down; its tasks stop when it returns"
             }
-            try await Task.sleep(for: .milliseconds(StackDeployment.pollMilliseconds))
+            return nil
         }
+        return stranded
     }
 }

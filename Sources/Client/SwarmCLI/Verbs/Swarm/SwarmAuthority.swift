@@ -39,7 +39,7 @@ extension SwarmVerbs {
             spec = try RootRotationRequest.spec(flags, from: spec)
         }
         guard !flags.isOn("detach") else { return }
-        guard try await waitForRotation(invocation) else { return }
+        try await waitForRotation(invocation)
         if !flags.isOn("quiet") { print(try await client.cluster(), invocation) }
     }
 
@@ -54,39 +54,24 @@ extension SwarmVerbs {
         invocation.console.print(root.trimmed)
     }
 
-    /// How often the swarm is read.
-    private static let rotationPollMilliseconds: Int64 = 200
-
-    /// - Returns: false when the user did not wait for the end.
-    private static func waitForRotation(_ invocation: Invocation) async throws -> Bool {
+    private static func waitForRotation(_ invocation: Invocation) async throws {
         let isQuiet = invocation.isOn("quiet")
         var progress = RootRotationProgress(
             isTerminal: invocation.console.isTerminal, columns: invocation.console.columns)
-        var watch: WaitWatch = WaitWatch(invocation.client)
-        Interrupt.watch()
-        defer { Interrupt.ignore() }
-        while true {
-            let (cluster, nodes): (Cluster, [Node]) = try await Outage.outlast(invocation.console) {
-                (try await invocation.client.cluster(), try await invocation.client.nodes())
-            }
+        try await Wait(invocation).until {
+            let cluster = try await invocation.client.cluster()
+            let nodes = try await invocation.client.nodes()
             let isOver = progress.take(cluster, nodes)
             if !isQuiet {
                 invocation.console.write(Drawing(text: progress.takeText()))
                 invocation.console.flush()
             }
-            if isOver { return true }
-            let down: [WaitSubject] = nodes.filter { $0.status.state == "down" }.map { .node($0.id) }
-            if let reason = await watch.reasonToStop(waitingFor: down) {
-                throw await watch.failure("the rotation needs every node: \(reason)", about: down)
+            if isOver { return nil }
+            return Wait.Pending(subjects: nodes.filter { $0.status.state == "down" }.map { .node($0.id) }) {
+                Interrupt.happened
+                    ? "Operation continuing in background.\nUse `swarmctl info` to check progress."
+                    : "the rotation needs every node: \($0)"
             }
-            if Interrupt.happened {
-                if !isQuiet {
-                    invocation.console.print("Operation continuing in background.")
-                    invocation.console.print("Use `swarmctl info` to check progress.")
-                }
-                return false
-            }
-            try await Task.sleep(for: .milliseconds(rotationPollMilliseconds))
         }
     }
 }

@@ -118,8 +118,7 @@ struct TunnelAdd {
     }
 
     private func awaitPort(of id: String) async throws -> UInt32 {
-        try await ConvergenceWait.run(id, name: name, invocation, quiet: invocation.isOn("quiet"))
-        guard !Interrupt.happened else { throw CommandFailure("interrupted") }
+        try await ServiceWait.run(id, name: name, invocation)
         guard let port = TunnelVerbs.port(of: try await client.service(id)) else {
             throw CommandFailure("service \(name) has no published port")
         }

@@ -17,12 +17,10 @@ struct VolumeOperationProgress: Sendable {
         case notRunning([VolumeStatus.User])
     }
 
-    private var outage: Outage = Outage()
     private var completedAt: Instant?
     private var running: (since: Instant, failures: Int)?
 
     mutating func observe(_ operation: VolumeOperationStatus, at now: Instant) -> Outcome {
-        outage = Outage()
         guard operation.phase != .failed else {
             return .failed("\(operation.subject) failed: \(operation.error ?? "no reason was recorded")".printable)
         }
@@ -43,61 +41,41 @@ struct VolumeOperationProgress: Sendable {
         }
         return stopped.isEmpty ? .done : now - since >= limit ? .notRunning(stopped) : .waiting
     }
-
-    /// Whether to ask again after this error.
-    mutating func retries(after error: SwarmError, at now: Instant) -> Bool {
-        outage.retries(after: error, at: now)
-    }
 }
 
 /// Follows an operation, or a batch of restores, until it has ended and its services run again.
 enum VolumeOperationWait {
-    private static let pollInterval: Duration = .milliseconds(200)
-
     static func run(_ ids: [ObjectID], volume: String, _ invocation: Invocation) async throws {
-        let (client, console): (EngineClient, Console) = (invocation.client, invocation.console)
-        let hint: String = "Check with `swarmctl volume status \(volume)`."
+        let wait = Wait(invocation)
         var progress = VolumeOperationProgress()
-        var display = ProgressDisplay(isTerminal: console.isTerminal, columns: console.columns)
-        Interrupt.watch()
-        defer { Interrupt.ignore() }
-        while !Interrupt.happened {
-            do {
-                var all: [VolumeOperationStatus] = []
-                for id in ids { all.append(try await client.volumeOperation(id)) }
-                guard
-                    var operation = all.first(where: { $0.phase == .failed }) ?? all.first(where: \.isActive)
-                        ?? all.first
-                else { return }
-                operation.interrupted = all.flatMap(\.interrupted).withoutRepeats(by: \.name)
-                if !invocation.isOn("quiet"), operation.phase != .failed {
-                    console.write(display.show(all.map { $0.progressLine(showsBytes: console.isTerminal) }))
-                    console.flush()
-                }
-                switch progress.observe(operation, at: StackClock.now) {
-                case .waiting: break
-                case .failed(let message): throw CommandFailure(message)
-                case .done:
-                    for each in all { printResult(of: each, invocation) }
-                    return
-                case .notRunning(let users):
-                    for each in all { printResult(of: each, invocation) }
-                    let lines: [String] = users.map { user in
-                        "\(user.name) does not run yet" + (user.error.map { ": \($0.printable)" } ?? "")
-                    }
-                    throw await WaitWatch(client).failure(
-                        lines.joined(separator: "\n"), about: users.map { .service($0.serviceID) })
-                }
-            } catch let error as SwarmError {
-                guard progress.retries(after: error, at: StackClock.now) else {
-                    throw CommandFailure("stopped waiting, and the result is unknown: \(error.message)\n\(hint)")
-                }
+        try await wait.until {
+            var all: [VolumeOperationStatus] = []
+            for id in ids { all.append(try await invocation.client.volumeOperation(id)) }
+            guard var operation = all.first(where: { $0.phase == .failed }) ?? all.first(where: \.isActive) ?? all.first
+            else { return nil }
+            operation.interrupted = all.flatMap(\.interrupted).withoutRepeats(by: \.name)
+            if operation.phase != .failed {
+                wait.show(all.map { $0.progressLine(showsBytes: invocation.console.isTerminal) })
             }
-            try await Task.sleep(for: pollInterval)
+            switch progress.observe(operation, at: StackClock.now) {
+            case .failed(let message): throw CommandFailure(message)
+            case .waiting:
+                return Wait.Pending { _ in
+                    "Operation continuing in background. Check with `swarmctl volume status \(volume)`. To end it, use "
+                        + "`swarmctl volume cancel \(volume)`."
+                }
+            case .done:
+                for each in all { printResult(of: each, invocation) }
+                return nil
+            case .notRunning(let users):
+                for each in all { printResult(of: each, invocation) }
+                let lines: [String] = users.map { user in
+                    "\(user.name) does not run yet" + (user.error.map { ": \($0.printable)" } ?? "")
+                }
+                throw await wait.watch.failure(
+                    lines.joined(separator: "\n"), about: users.map { .service($0.serviceID) })
+            }
         }
-        throw CommandFailure(
-            "Operation continuing in background. \(hint) To end it, use `swarmctl volume cancel \(volume)`.",
-            status: StackStatus.interrupted)
     }
 
     /// With `--quiet`, a backup prints only the snapshot's ID.
