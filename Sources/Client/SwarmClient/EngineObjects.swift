@@ -160,7 +160,8 @@ package struct ImageDistribution: Sendable, Decodable {
 package struct EngineInfo: Sendable, Decodable {
     package struct ClusterInfo: Sendable, Decodable {
         package var tlsInfo: TLSInfo?
-        enum CodingKeys: String, CodingKey { case tlsInfo = "TLSInfo" }
+        package var spec: ClusterSpec?
+        enum CodingKeys: String, CodingKey { case tlsInfo = "TLSInfo", spec = "Spec" }
     }
     package struct Swarm: Sendable, Decodable {
         package var cluster: ClusterInfo?

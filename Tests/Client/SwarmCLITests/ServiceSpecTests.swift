@@ -187,7 +187,7 @@ enum ServiceLine {
         #expect(less.endpointSpec?.ports?.map(\.targetPort) == [81])
         let container = try #require(less.taskTemplate.containerSpec)
         #expect(container.ulimits == nil && container.sysctls == ["c": ""])
-        #expect(container.env == ["A=1"] && container.mounts == nil)
+        #expect(container.env == ["A=1"] && container.mounts?.map(\.source) == ["w"])
     }
 
     @Test func `an empty value takes back what was said, but for the log driver`() throws {
@@ -241,8 +241,8 @@ enum ServiceLine {
         #expect(left.taskTemplate.networks == nil)
     }
 
-    @Test func `how many tasks of a job may run at once says nothing of another service`() throws {
-        #expect(try ServiceLine.update(try Self.base(), "--max-concurrent", "3") == Self.base())
+    @Test func `how many tasks of a job may run at once is refused for another service`() throws {
+        #expect(throws: SwarmError.self) { try ServiceLine.update(try Self.base(), "--max-concurrent", "3") }
         let job = try ServiceLine.create("--name", "j", "--mode", "replicated-job", "--replicas", "5", "busybox")
         #expect(try ServiceLine.update(job, "--max-concurrent", "3").mode.replicatedJob?.maxConcurrent == 3)
     }

@@ -40,6 +40,7 @@ enum OptionFlags {
             }
             labels[row.label] = value.isEmpty || row.isSwitchedOff(by: value) ? nil : value
         }
+        for row in given { try ServiceOptions(labels: labels).requirePartner(of: row) }
         return try GPUOption.apply(flags, to: labels)
     }
 

@@ -85,7 +85,7 @@ package struct ServiceChange: Sendable {
                 spec.mode = ServiceMode(replicated: ReplicatedMode(replicas: replicas))
             }
         }
-        // As in Docker, of any other service it says nothing, and is no mistake.
+        try ServiceEdit.refuseFlags(flags, outside: spec)
         if let text = flags.text("max-concurrent") {
             spec.mode.replicatedJob?.maxConcurrent = try GoNumber.uint(text)
         }
@@ -142,10 +142,7 @@ package struct ServiceChange: Sendable {
             let networks = try changedNetworks(old.attachments)
             task.networks = networks.isEmpty ? nil : networks
         }
-        if let driver = flags.text("log-driver"), !driver.isEmpty {
-            let options = ServiceCreation.pairs(flags.list("log-opt"))
-            task.logDriver = Driver(name: driver, options: options.isEmpty ? nil : options)
-        }
+        task.logDriver = ServiceEdit.logDriver(flags, from: task.logDriver)
     }
 
     private func applyGenericResources(to resources: inout ResourceRequirements) throws(SwarmError) {
@@ -273,7 +270,8 @@ package struct ServiceChange: Sendable {
 
     private func applyMounts(to container: inout ContainerSpec) throws(SwarmError) {
         guard flags.isAnySet(["mount-add", "mount-rm"]) else { return }
-        var mounts = container.mounts ?? []
+        let removed = Set(flags.list("mount-rm").map(ContainerPath.normalized))
+        var mounts = (container.mounts ?? []).filter { !removed.contains($0.mountPoint) }
         var added: Set<String> = []
         for text in flags.list("mount-add") {
             let mount = try MountOption.parse(text)
@@ -284,9 +282,6 @@ package struct ServiceChange: Sendable {
             mounts.removeAll { $0.mountPoint == target }
             mounts.append(mount)
         }
-        // Last, as Docker's: what is removed does not come back with the same command.
-        let removed = Set(flags.list("mount-rm").map(ContainerPath.normalized))
-        mounts.removeAll { removed.contains($0.mountPoint) }
         mounts.sort { ($0.source ?? "", $0.target ?? "") < ($1.source ?? "", $1.target ?? "") }
         container.mounts = mounts.isEmpty ? nil : mounts
     }

@@ -60,6 +60,7 @@ package struct ServiceCreation: Sendable {
         let mode = try mode()
         var spec = ServiceSpec(
             name: flags.text("name") ?? "", labels: Self.pairs(flags.list("label")), mode: mode)
+        try ServiceEdit.refuseFlags(flags, outside: spec)
         spec.labels = try OptionFlags.apply(flags, to: spec.labels, labelFlag: "label")
         spec.taskTemplate = try taskTemplate()
         let isJob = spec.isJob
@@ -81,20 +82,6 @@ package struct ServiceCreation: Sendable {
         let replicas = try flags.text("replicas").map { text throws(SwarmError) in try GoNumber.uint(text) }
         let concurrent = try flags.text("max-concurrent").map { text throws(SwarmError) in
             try GoNumber.uint(text)
-        }
-        if name != "replicated-job", concurrent != nil {
-            throw SwarmError(.invalidArgument, "max-concurrent can only be used with replicated-job mode")
-        }
-        if name == "global" || name == "global-job" {
-            if replicas != nil {
-                throw SwarmError(
-                    .invalidArgument, "replicas can only be used with replicated or replicated-job mode")
-            }
-            if flags.isSet("replicas-max-per-node") {
-                throw SwarmError(
-                    .invalidArgument,
-                    "replicas-max-per-node can only be used with replicated or replicated-job mode")
-            }
         }
         switch name {
         case "replicated": return ServiceMode(replicated: ReplicatedMode(replicas: replicas))
@@ -134,9 +121,7 @@ package struct ServiceCreation: Sendable {
         var networks: [NetworkAttachmentConfig] = []
         for text in flags.list("network") { networks.append(references.network(try NetworkOption.parse(text))) }
         if !networks.isEmpty { task.networks = networks.sorted { ($0.target ?? "") < ($1.target ?? "") } }
-        if let driver = flags.text("log-driver"), !driver.isEmpty {
-            task.logDriver = Driver(name: driver, options: Self.pairs(flags.list("log-opt")))
-        }
+        task.logDriver = ServiceEdit.logDriver(flags, from: nil)
         return task
     }
 

@@ -67,7 +67,9 @@ enum ServiceEdit {
             }
             return HealthConfig(test: ["NONE"])
         }
-        guard flags.isAnySet(healthNames) else { return old }
+        guard flags.isAnySet(healthNames) else {
+            return flags.isSet("no-healthcheck") && old?.test == ["NONE"] ? nil : old
+        }
         var health = old ?? HealthConfig()
         // Settings of a check switch a disabled one on again.
         if health.test == ["NONE"] { health.test = nil }
@@ -90,6 +92,15 @@ enum ServiceEdit {
 
     // MARK: The task
 
+    /// Refuses the flags that mean nothing in the service's mode.
+    static func refuseFlags(_ flags: ParsedFlags, outside spec: ServiceSpec) throws(SwarmError) {
+        if flags.isSet("max-concurrent"), spec.mode.replicatedJob == nil {
+            throw SwarmError(.invalidArgument, "max-concurrent can only be used with replicated-job mode")
+        }
+        guard spec.isGlobal, let name = ["replicas", "replicas-max-per-node"].first(where: flags.isSet) else { return }
+        throw SwarmError(.invalidArgument, "\(name) can only be used with replicated or replicated-job mode")
+    }
+
     static func applyResources(_ flags: ParsedFlags, to resources: inout ResourceRequirements)
         throws(SwarmError)
     {
@@ -108,6 +119,15 @@ enum ServiceEdit {
         try set("limit-pids", GoNumber.int, &resources.limits, ResourceLimit(), \.pids)
         try set("reserve-cpu", Size.nanoCPUs, &resources.reservations, Resources(), \.nanoCPUs)
         try set("reserve-memory", ByteCount.flag.parse, &resources.reservations, Resources(), \.memoryBytes)
+    }
+
+    /// Without `--log-driver`, the options join those that the service has. An empty value takes back what was said.
+    static func logDriver(_ flags: ParsedFlags, from old: Driver?) -> Driver? {
+        guard flags.isAnySet(["log-driver", "log-opt"]) else { return old }
+        let base: Driver = flags.text("log-driver").map { Driver(name: $0) } ?? old ?? Driver()
+        var options: [String: String] = base.options ?? [:]
+        for (key, value) in ServiceCreation.pairs(flags.list("log-opt")) { options[key] = value.isEmpty ? nil : value }
+        return Optional(Driver(name: base.name, options: options)).canonical
     }
 
     static func restartPolicy(_ flags: ParsedFlags, from old: RestartPolicy?) throws(SwarmError)

@@ -19,6 +19,9 @@ package enum ServiceFlags {
     }
     static let hosts = FlagKind.list { text throws(SwarmError) in _ = try OptionCheck.host(text) }
     static let addresses = FlagKind.list(check: OptionCheck.address)
+    static let logOptions = FlagKind.list { text throws(SwarmError) in
+        guard text.contains("=") else { throw SwarmError(.invalidArgument, "write OPTION=VALUE") }
+    }
     static let sysctls = FlagKind.list(check: OptionCheck.sysctl)
     static func files(_ typeName: String) -> FlagKind {
         .list(typeName) { text throws(SwarmError) in _ = try FileReferenceOption.parse(text) }
@@ -113,7 +116,7 @@ package enum ServiceFlags {
                 .offering(.words(["vip", "dnsrr"])),
             Flag("gpus", .list(check: GPUOption.check), "GPUs to reserve for each task: all, a count or device=ID"),
             Flag("log-driver", .string, "Logging driver for service"),
-            Flag("log-opt", .list(), "Logging driver options"),
+            Flag("log-opt", logOptions, "Logging driver options"),
             Flag(
                 "no-resolve-image", .bool,
                 "Do not query the registry to resolve image digest and supported platforms"),

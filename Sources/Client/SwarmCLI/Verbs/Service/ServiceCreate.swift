@@ -20,6 +20,7 @@ extension ServiceVerbs {
         let stack: String? = try creation.spec().labels?[StackLabel.namespace]
         creation.references = try await ReferenceLookup.resolve(flags, suffix: "", stack: stack, client)
         var spec = try creation.spec()
+        try await DefaultLogDriver.check(spec, invocation)
         StrayLabels.warn(invocation, suffix: "")
         let image = invocation.arguments.first
         var auth = flags.isOn("with-registry-auth") ? image.flatMap { RegistryLogin.header(for: $0) } : nil
@@ -69,6 +70,7 @@ extension ServiceVerbs {
             change.references = try await ReferenceLookup.resolve(
                 flags, suffix: "-add", stack: service.spec.labels?[StackLabel.namespace], client)
             var spec = try change.apply(to: service.spec)
+            try await DefaultLogDriver.check(spec, invocation)
             StrayLabels.warn(invocation, suffix: "-add")
             for line in await EditWarnings.lines(change, from: service.spec, to: spec, client) {
                 invocation.console.complain(line)

@@ -39,6 +39,14 @@ package enum DefaultLogDriver {
         return Driver(name: name, options: options.isEmpty ? nil : options)
     }
 
+    /// A service's own options replace the swarm's whole default, so its logs would no longer reach the collector.
+    static func check(_ spec: ServiceSpec, _ invocation: Invocation) async throws {
+        guard invocation.flags.isSet("log-opt"), let own = spec.taskTemplate.logDriver, own.name == nil,
+            let name = try await invocation.client.info().swarm?.cluster?.spec?.taskDefaults?.logDriver?.name
+        else { return }
+        throw CommandFailure("--log-opt would replace the swarm's default driver \(name): give --log-driver too")
+    }
+
     /// Nil without the flag.
     static func asked(_ invocation: Invocation) async throws -> TaskDefaults? {
         guard invocation.flags.isSet(flag.name) else { return nil }

@@ -69,6 +69,10 @@ enum SwarmVerbs {
         body.DataPathAddr = flags.text("data-path-addr") ?? ""
         body.DataPathPort = UInt32(flags.text("data-path-port") ?? "0") ?? 0
         body.ForceNewCluster = flags.isOn("force-new-cluster")
+        let used: [String] = ["force-new-cluster", "advertise-addr", "listen-addr", "data-path-addr", "autolock"]
+        if flags.isOn("force-new-cluster"), let name = flags.texts.keys.sorted().first(where: { !used.contains($0) }) {
+            throw CommandFailure("--force-new-cluster keeps the swarm's settings: leave out --\(name)")
+        }
         body.AutoLockManagers = flags.isOn("autolock")
         body.Availability = try availability(flags)
         body.DefaultAddrPool = flags.list("default-addr-pool").flatMap {
