@@ -170,6 +170,8 @@ package struct ContainerRequest: Sendable, Equatable {
     package var serviceName: String?
     package var nodeName: String?
     package var healthProbe: HealthProbe?
+    /// The ports on which a task is expected to listen. Empty for a worker, and nil if the swarm does not know.
+    package var expectedPorts: [TaskPort]?
     /// The unnamed volumes that the task's slot has, by their normalized paths in the container.
     package var slotVolumes: [String: SlotVolume] = [:]
     /// A job's unnamed volumes end with its task.
@@ -318,6 +320,8 @@ package enum ContainerEvent: Sendable, Equatable {
     case execEnded(containerID: String, execID: String, exitCode: Int)
     /// `.starting` comes before the container's start and says that there is a check at all.
     case health(containerID: String, HealthStatus, output: String)
+    /// Nil says that a check has passed again.
+    case failedChecks(containerID: String, FailedChecks?)
     /// ``ContainerInfo/mountFindings`` have changed. The last change comes before the exit.
     case mounts(containerID: String, [MountFinding])
     /// The runtime itself was lost and is back: every state must be read again with `containers()`.

@@ -46,6 +46,10 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var isChecked: Bool?
     /// Nil if the task has no port to check, or its node cannot see its sockets.
     package var listeners: Listeners?
+    /// Nil if the task has ``listeners`` or no network, or its node cannot see its sockets.
+    package var ownPorts: OwnPorts?
+    /// Use ``failingCheck``.
+    package var failedChecks: FailedChecks?
     /// The paths at which a `VOLUME` of the image has given the task an anonymous volume.
     package var imageVolumes: [String]?
     /// What the node has seen at the task's writable mounts, in the order of their paths.
@@ -96,7 +100,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
             containerStatus = "ContainerStatus", portStatus = "PortStatus", isNotReady = "NotReady",
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
             reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes", roleReport = "RoleReport", shownRole = "Role"
-        case mounts = "Mounts", fenceNumber = "FenceNumber"
+        case mounts = "Mounts", fenceNumber = "FenceNumber", ownPorts = "OwnPorts", failedChecks = "FailedChecks"
     }
 }
 

@@ -90,6 +90,8 @@ package struct TaskEndpoint: Sendable, Equatable, Codable, Identifiable {
     package var targets: [String: UInt32]?
     /// The ports to which the edge connects in the task's version.
     package var edgePorts: [UInt16]?
+    /// Nil if the task does not serve, or its sockets are unknown.
+    package var listening: TaskListening?
 
     /// Whether the service's virtual IP and published ports may lead to it.
     package var takesTraffic: Bool { isServing && role ?? .primary == .primary }
@@ -158,6 +160,7 @@ extension TaskEndpoint {
         self.init(
             task, containerID: task.status.startedContainer?.containerID ?? "", node: node?.description.hostname ?? "")
         (isServing, role) = (serves, task.role)
+        if serves { listening = TaskListening(of: task, with: task.status) }
         if !task.isAttachment, node?.status.state != "down" {
             nameClaim = NameClaim(task.status, desired: task.desiredState, isQuarantined: task.quarantine != nil)
         }

@@ -44,6 +44,8 @@ package struct RouteTracker: Sendable {
                 self = .unrouted
             } else {
                 guard task.awaitsRouting == true, task.status.isNotReady != true else { return nil }
+                // Balancers leave the task out until it listens where the others do.
+                guard task.status.ownPorts?.awaited.isEmpty != false else { return nil }
                 self = .routed
             }
         }

@@ -53,7 +53,7 @@ extension World {
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
                 .detached, .namespaceCreated, .imageVolumesFound, .mountsFound,
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness, .primaryProbed,
-                .handOverEnded, .leased, .leaseFailed, .roleUnknown:
+                .handOverEnded, .leased, .leaseFailed, .roleUnknown, .ownPorts, .failedChecks:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"
             }
         case .container(.exited(let id, let code, _, _, _)): "container \(id.prefix(5)) exits \(code)"

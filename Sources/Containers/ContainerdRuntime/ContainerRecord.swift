@@ -29,6 +29,8 @@ struct ContainerRecord: Codable, Sendable {
     /// The task's health check with what it inherits from the image; nil when there is none.
     var healthcheck: HealthConfig?
     var healthProbe: HealthProbe?
+    /// As ``ContainerRequest/expectedPorts``.
+    var expectedPorts: [TaskPort]?
     /// What the last check that changed anything found.
     var isHealthy: Bool?
     var logDriver: String?

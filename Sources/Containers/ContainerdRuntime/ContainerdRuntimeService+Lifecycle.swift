@@ -138,6 +138,7 @@ extension ContainerdRuntimeService {
             (record.logDriver, record.logOptions) = (request.logDriver, request.logOptions)
             record.mounts = resolved.compactMap(\.description)
             (record.healthcheck, record.healthProbe) = (healthcheck, request.healthProbe)
+            record.expectedPorts = request.expectedPorts
             (record.limits, record.reservations) = (request.limits, request.reservations)
             record.networkNamespace = Self.namespacePath(request.network)
             record.standalone = request.standalone

@@ -12,6 +12,8 @@ package struct HealthSettings: Sendable, Equatable {
     package var startPeriod: Duration
     /// The interval during the start period.
     package var startInterval: Duration
+    /// The user has chosen `startInterval`, so early checks keep to it.
+    package var hasOwnStartInterval: Bool
     /// So many failures in a row make the container unhealthy.
     package var retries: Int
     /// Probes use the daemon's CPU, which no limit of the task covers.
@@ -37,6 +39,7 @@ package struct HealthSettings: Sendable, Equatable {
         timeout = length(configuration.timeout, or: .seconds(30))
         startPeriod = length(configuration.startPeriod, or: .zero)
         startInterval = length(configuration.startInterval, or: .seconds(5))
+        hasOwnStartInterval = configuration.startInterval ?? 0 > 0
         retries = configuration.retries.flatMap { $0 > 0 ? $0 : nil } ?? 3
         guard command.isEmpty else { return }
         // Probes are cheap, so they run more often. A task that never passes still lives as long as with a command.

@@ -51,6 +51,9 @@ package enum TaskEvent: Sendable, Equatable {
     case leaseFailed(String)
     /// Nil if the task's sockets cannot be read.
     case listeners(Listeners?)
+    /// The same for a task without ports to check. `hasWaited` ends its wait for the other tasks' ports.
+    case ownPorts([TaskPort]?, hasWaited: Bool)
+    case failedChecks(FailedChecks?)
     /// The agent came back and found the container in this state.
     case adopted(AdoptedContainer)
 }

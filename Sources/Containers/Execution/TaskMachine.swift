@@ -25,6 +25,8 @@ package struct TaskMachine: Sendable, Equatable {
     private var networkFailure: String?
     private var networkReason: StatusReason?
     private var ports: PortGate
+    /// All serving tasks of the service listen on these. The agent sets them when the process has started.
+    package var commonPorts: [TaskPort] = []
     private(set) var hasContainer = false
     /// The container was created, and its command has not run. It has a shim and a process that waits for the start.
     private var isUnstarted = false
@@ -64,6 +66,8 @@ package struct TaskMachine: Sendable, Equatable {
         let opened = task.status.portStatus.ports ?? []
         hostModePorts = opened.isEmpty ? task.hostModePorts : opened
         status = task.status
+        // The runtime counts from 0 again after a restart.
+        status.failedChecks = nil
         // The leader wrote this while the node was out of its reach.
         if status.storedReason == .awaitsFence { status.setError(nil) }
         (ports, gate) = (PortGate(task), SidecarGate(task))
@@ -177,6 +181,15 @@ package struct TaskMachine: Sendable, Equatable {
             status.listeners = found
             reportRunningIfDue(at: time)
             return []
+        case .ownPorts(let open, let hasWaited):
+            guard isProbed, ports.hasOwnPorts else { return [] }
+            let awaited: [TaskPort] = status.ownPorts?.awaited ?? []
+            status.ownPorts = open.map { OwnPorts(open: $0, awaited: awaited) }
+            if hasWaited || status.ownPorts?.missing.isEmpty == true { status.ownPorts?.awaited = [] }
+            return []
+        case .failedChecks(let failed):
+            if step == .running { status.failedChecks = failed }
+            return []
         case .adopted(let container): return adopt(container, at: time)
         }
     }
@@ -197,6 +210,9 @@ package struct TaskMachine: Sendable, Equatable {
         status.containerStatus = ContainerStatus(containerID: containerID, pid: pid, exitCode: 0)
         if !hostModePorts.isEmpty { status.portStatus = PortStatus(ports: hostModePorts) }
         if status.state < .running, status.listeners == nil { status.listeners = ports.initialListeners }
+        if status.state < .running, status.ownPorts == nil, ports.hasOwnPorts {
+            status.ownPorts = OwnPorts(awaited: commonPorts)
+        }
         // An adopted process may have started before the manager heard of it.
         if status.reason == .stoppingSidecars, desired <= .complete { status.reason = .awaitsSidecar }
         if ports.hasPorts || gate.unready != nil { report(.starting, "starting", at: time) }
@@ -268,6 +284,7 @@ package struct TaskMachine: Sendable, Equatable {
     package mutating func setPorts(of task: SwarmTask, at time: Timestamp) -> [TaskOperation] {
         ports = PortGate(task)
         if !ports.hasPorts { status.listeners = nil }
+        if !ports.hasOwnPorts { status.ownPorts = nil }
         reportRunningIfDue(at: time)
         return []
     }

@@ -17,7 +17,7 @@ package actor ListenerReader {
         let tcpPorts: [UInt16]
         let needsUDP: Bool
 
-        /// Without `needsUDP`, UDP sockets are read only if one of `tcpPorts` has no listener.
+        /// Without `needsUDP`, UDP sockets are read only if `tcpPorts` is empty, or one of them has no listener.
         package init(_ owner: ConnectionCounter.Owner, tcpPorts: [UInt16], needsUDP: Bool) {
             (self.owner, self.tcpPorts, self.needsUDP) = (owner, tcpPorts, needsUDP)
         }
@@ -57,7 +57,7 @@ package actor ListenerReader {
         }
         let tcp: [Socket] = try list(isUDP: false)
         let hasAll: Bool = query.tcpPorts.allSatisfy { port in tcp.contains { $0.port == port } }
-        guard query.needsUDP || !hasAll else { return tcp }
+        guard query.needsUDP || !hasAll || query.tcpPorts.isEmpty else { return tcp }
         // A kernel without `udp_diag` gives an empty list, where a task's namespace has at least the resolver's socket.
         let udp: [Socket] = (try? list(isUDP: true)) ?? []
         guard !query.needsUDP || !udp.isEmpty else {

@@ -62,6 +62,20 @@ import Testing
         now = end
     }
 
+    @Test mutating func `a new task is not routed while it awaits the other tasks' ports`() {
+        var task = Self.task("new", on: "a")
+        task.awaitsRouting = true
+        task.status.ownPorts = OwnPorts(awaited: [TaskPort(80)])
+        commit([.create(.task(task))])
+        pass(.seconds(50))
+        #expect(requests.isEmpty && store.tasks["new"]?.isRoutedEverywhere == false)
+        task = store.tasks["new"] ?? task
+        task.status.ownPorts = OwnPorts(open: [TaskPort(80)])
+        commit([.update(.task(task))])
+        answer("a", "b")
+        #expect(store.tasks["new"]?.isRoutedEverywhere == true)
+    }
+
     private mutating func stop(_ id: ObjectID) {
         guard var task = store.tasks[id] else { return }
         task.desiredState = .shutdown

@@ -68,6 +68,9 @@ import Testing
                 containerID: "", hostname: "", addresses: [:], isServing: pick(3) > 0,
                 nodeAddress: isExternal ? nil : IPv4Address(UInt32(100 + node)))
             for network in joined { endpoint.addresses[network.id] = Self.address(host, on: network) }
+            var status = TaskStatus()
+            status.ownPorts = [nil, OwnPorts(), OwnPorts(open: [TaskPort(80)])][pick(3)]
+            endpoint.listening = TaskListening(of: SwarmTask(id: endpoint.id), with: status)
             if pick(12) == 0 { endpoint.isDualStack = true }
             if isExternal { service.optionLabels = ["com.swarmd.ready.tcp": "80"] }
             service.endpoints.put(endpoint)

@@ -13,6 +13,8 @@ import Testing
             if check != .tcp(port: 1) { try? await Task.sleep(for: .seconds(600)) }
             return .passed
         }
+
+        func sockets(in namespace: String?, of processes: [Int]) async -> [BoundSocket]? { nil }
     }
 
     private func outcome(_ ports: UInt16..., timeout: Duration = .seconds(60)) async -> CheckOutcome {

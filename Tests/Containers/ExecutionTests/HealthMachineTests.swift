@@ -11,15 +11,16 @@ import Testing
         var now = Instant(nanoseconds: 1_000_000_000)
         var reports: [HealthMachine.Status] = []
         var warnings: [String] = []
+        var shown: [String?] = []
         /// When each check began, in seconds since the start.
         var begun: [Double] = []
         private let origin = Instant(nanoseconds: 1_000_000_000)
 
-        init(_ configuration: HealthConfig, wasHealthy: Bool = false) {
+        init(_ configuration: HealthConfig, wasHealthy: Bool = false, checksEarly: Bool = false) {
             var configuration = configuration
             configuration.test = configuration.test ?? ["CMD", "true"]
             guard let settings = HealthSettings(configuration) else { preconditionFailure("not a check") }
-            machine = HealthMachine(settings: settings, wasHealthy: wasHealthy)
+            machine = HealthMachine(settings: settings, wasHealthy: wasHealthy, checksEarly: checksEarly)
         }
 
         func wall() -> Timestamp { Timestamp(nanoseconds: now.nanoseconds) }
@@ -52,6 +53,7 @@ import Testing
                 switch effect {
                 case .report(let status, _): reports.append(status)
                 case .warn(let reason): warnings.append(reason)
+                case .showFailures(let failed): shown.append(failed?.text)
                 case .run, .kill: break
                 }
             }
@@ -171,6 +173,46 @@ import Testing
         #expect(hasty.interval == .milliseconds(100) && hasty.command.isEmpty)
         let both = try #require(HealthSettings(HealthConfig(test: ["CMD", "true"]), probe: probe))
         #expect(both.interval == .seconds(30) && both.command == ["true"] && both.probes.count == 2)
+    }
+
+    @Test func `early checks double their pause, and a task that never passes lives as long as without them`() {
+        var patient = Patient(HealthConfig(), checksEarly: true)
+        patient.start()
+        for _ in 0..<20 where patient.reports.isEmpty { patient.check(1, lasting: .zero) }
+        #expect(patient.begun == [0.25, 0.75, 1.75, 3.75, 7.75, 15.75, 30, 46, 60, 90])
+        #expect(patient.reports == [.unhealthy])
+        let counted: [String?] = ["health check failed (1 of 3)", "health check failed (2 of 3)"]
+        #expect(patient.shown == ["health check has not passed"] + counted)
+    }
+
+    @Test func `an early check waits for the ports, and its success ends the early checks`() {
+        var patient = Patient(HealthConfig(), checksEarly: true)
+        patient.start()
+        for number in 1...4 {
+            #expect(patient.wake() == [.run(check: number)] && patient.machine.isEarly)
+            patient.take(patient.machine.receive(.tooSoon(check: number), at: patient.now))
+        }
+        for code in [1, 0, 0] { patient.check(code, lasting: .zero) }
+        #expect(patient.begun == [1.25, 1.75, 31.75] && patient.reports == [.healthy] && patient.shown.isEmpty)
+    }
+
+    @Test(arguments: [nil, 60_000_000_000] as [Int64?])
+    func `a start interval is obeyed, with a start period or without`(period: Int64?) {
+        var patient = Patient(HealthConfig(startPeriod: period, startInterval: 4 * Self.second), checksEarly: true)
+        patient.start()
+        for code in [1, 1, 1, 0, 0] { patient.check(code, lasting: .zero) }
+        #expect(patient.begun == [4, 8, 12, 16, 46] && patient.reports == [.healthy])
+    }
+
+    @Test func `failures show until a check passes, and a flapping check is not shown each time`() {
+        var patient = Patient(HealthConfig())
+        patient.start()
+        for code in [0, 1, 1, 0] { patient.check(code) }
+        #expect(patient.shown == ["health check failed (1 of 3)", "health check failed (2 of 3)", nil])
+        var hasty = Patient(HealthConfig(interval: Self.second / 10))
+        hasty.start()
+        for code in (0..<100).map({ $0 % 2 }) + Array(repeating: 0, count: 25) { hasty.check(code, lasting: .zero) }
+        #expect(hasty.shown.count <= 7 && hasty.shown.last == .some(nil))
     }
 
     @Test func `what the task leaves open comes from the image, field by field`() {

@@ -75,6 +75,38 @@ struct ListeningTests {
         }
     }
 
+    @Test(arguments: [true, false])
+    func `a task without published ports runs at once, and awaits the others' ports for a while`(opens: Bool) {
+        var task = SwarmTask(id: "new", status: TaskStatus(state: .assigned))
+        task.networksAttachments = [NetworkAttachment(network: AttachedNetwork(id: "net"))]
+        var machine = TaskMachine(task: task, containerID: "c", hasHealthCheck: false)
+        machine.commonPorts = [TaskPort(80), TaskPort(9000)]
+        let events: [TaskEvent] = [.begin, .imageReady, .networkAttached, .created, .started(pid: 7)]
+        for event in events + [.ownPorts([TaskPort(9000)], hasWaited: false)] { _ = machine.receive(event, at: .zero) }
+        #expect(machine.isServing && machine.status.ownPorts?.missing == [TaskPort(80)])
+        let open: [TaskPort] = opens ? machine.commonPorts : [TaskPort(9000)]
+        _ = machine.receive(.ownPorts(open, hasWaited: !opens), at: .zero)
+        #expect(machine.status.ownPorts == OwnPorts(open: open))
+    }
+
+    @Test func `a search reports fixed ports that others can reach, and the end of the wait`() {
+        var search = PortWatch(containerID: "c", namespace: nil, ports: [:], isStarting: false)
+        search.search = PortWatch.Search(ignoring: [TaskPort(81)], wait: .seconds(60))
+        var schedule = ListenerSchedule(sweepSize: 16)
+        schedule.set("a", search, at: .zero)
+        let all: [(String, UInt16)] = [("0.0.0.0", 80), ("0.0.0.0", 81), ("127.0.0.1", 82), ("0.0.0.0", 40_000)]
+        var events: [TaskEvent] = []
+        while let now = schedule.deadline, now - .zero <= .seconds(70) {
+            let sockets = now - .zero < .seconds(20) ? [] : all.map { BoundSocket($0.0, TaskPort($0.1)) }
+            for (id, watch) in schedule.takeDue(at: now) {
+                guard let report = schedule.record(.sockets(sockets), of: id, watch, at: now) else { continue }
+                events.append(report.event(of: watch))
+            }
+        }
+        let found: [TaskEvent] = [false, true].map { .ownPorts([TaskPort(80)], hasWaited: $0) }
+        #expect(events == [.ownPorts([], hasWaited: false)] + found)
+    }
+
     @Test func `an idle node reads a fixed number of tasks, all in turn, and reports only changes`() throws {
         var schedule = ListenerSchedule(sweepSize: 16)
         for number in 0..<500 { schedule.set("\(number)", watch, at: .zero) }

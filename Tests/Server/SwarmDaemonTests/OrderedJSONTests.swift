@@ -67,6 +67,8 @@ import Testing
                 (status.isNotReady, status.isInterrupted) = (nil, nil)
                 (status.isChecked, status.listeners, status.reasonDigest) = (nil, nil, nil)
                 (status.imageVolumes, status.roleReport, status.mounts, status.fenceNumber) = (nil, nil, nil, nil)
+                status.ownPorts = nil
+                status.failedChecks = nil
                 value = try #require(status as? Value)
             }
             let data = Data(try OrderedJSON.encode(value))

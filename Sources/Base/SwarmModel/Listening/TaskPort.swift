@@ -32,7 +32,8 @@ package struct TaskPort: Sendable, Hashable, Comparable, CodableAsText {
         left.isUDP == right.isUDP ? left.number < right.number : right.isUDP
     }
 
-    fileprivate static func withoutRanges(_ ports: Set<TaskPort>) -> [TaskPort] {
+    /// The result is sorted.
+    package static func withoutRanges(_ ports: Set<TaskPort>) -> [TaskPort] {
         var runs: [[TaskPort]] = []
         for port in ports.sorted() {
             if let last = runs.last?.last, last.isUDP == port.isUDP, last.number == port.number - 1 {

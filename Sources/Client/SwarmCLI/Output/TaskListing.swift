@@ -75,7 +75,8 @@ package struct TaskListing: Sendable {
 
     /// The wait for a volume is never cut, because its end names the user's choices.
     private func error(_ status: TaskStatus) -> String {
-        guard let text = truncates ? status.errorCause : status.err, !text.isEmpty else { return "" }
+        let note: String? = status.reason == .failingHealthCheck ? status.message : nil
+        guard let text = (truncates ? status.errorCause : status.err) ?? note, !text.isEmpty else { return "" }
         let isWhole: Bool = status.isPendingForVolume || [.awaitsOldService, .awaitsStorage].contains(status.reason)
         return "\"\(truncates && !isWhole ? text.ellipsis(Self.errorColumns) : text)\""
     }

@@ -84,7 +84,8 @@ struct SimulatedApplication {
 
     /// A version that is not ready listens only on loopback, which holds it back also where it has no probe.
     static func follow(_ watch: PortWatch?, of task: ObjectID, on node: Int, in world: inout World) {
-        guard let watch, let container = world.nodes[node].containers[watch.containerID], container.application != nil
+        guard let watch, watch.search == nil, let container = world.nodes[node].containers[watch.containerID],
+            container.application != nil
         else { return }
         let address: String = container.isReady || !watch.isStarting ? "0.0.0.0" : "127.0.0.1"
         let found: Listeners = watch.listeners(among: watch.ports.keys.map { BoundSocket(address, $0) }, isLate: true)

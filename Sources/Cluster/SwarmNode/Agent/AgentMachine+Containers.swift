@@ -61,6 +61,7 @@ extension AgentMachine {
         request.taskHost = try HostSettings(task)
         (request.volumeRule, request.imageRule) = (task.volumeRule, task.imageRule)
         request.healthProbe = HealthProbe(task.options, addresses: probeAddresses(of: owner.task, owner.containerID))
+        request.expectedPorts = task.checkedPorts.isEmpty ? commonPorts(beside: task) : task.checkedPorts
         request.hosts = hosts(of: owner.task, owner.containerID, spec, spec.hostname ?? String(containerID.prefix(12)))
         if task.partnerID != nil { request.hosts += owner.task.spec.containerSpec?.hosts ?? [] }
         if mode != .host {

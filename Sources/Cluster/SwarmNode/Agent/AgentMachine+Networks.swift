@@ -155,6 +155,11 @@ extension AgentMachine {
         return asked ?? 65_535 - DesiredTunnel.overhead
     }
 
+    /// The ports on which all serving tasks of the task's service listen; nil if none of them is known.
+    func commonPorts(beside task: SwarmTask) -> [TaskPort]? {
+        task.serviceID.flatMap(serviceIndex.commonPorts)?.filter { !task.options.readyIgnorePorts.contains($0) }
+    }
+
     /// The task's part of the node's networking; nil when it has none.
     func indexEntry(of id: ObjectID) -> TaskNetworkIndex.Entry? {
         guard let machine = machines[id], machine.needsNetwork, let task = tasks[id], task.partnerID == nil else {
@@ -166,6 +171,7 @@ extension AgentMachine {
             entry.endpoint = TaskEndpoint(task, containerID: machine.containerID, node: facts.hostname)
             entry.endpoint?.isServing = machine.isServing
             entry.endpoint?.nameClaim = machine.nameClaim
+            if machine.isServing { entry.endpoint?.listening = TaskListening(of: task, with: machine.status) }
             if task.options.hasPrimaryProbe {
                 entry.endpoint?.role = machine.status.claimsPrimary ? .primary : .replica
             }
@@ -192,6 +198,7 @@ extension AgentMachine {
             options: task.spec.containerSpec?.dnsConfig?.options ?? [],
             search: task.spec.containerSpec?.dnsConfig?.search ?? [])
         if limit != nil { entry.scope?.hasEgressList = true }
+        entry.scope?.serviceID = task.serviceID
         entry.scope?.stack = task.serviceID.flatMap { assignment?.services[id: $0]?.stack }
         if let servers = task.spec.containerSpec?.dnsConfig?.nameservers, !servers.isEmpty {
             entry.upstreams = servers

@@ -54,7 +54,7 @@ package struct AgentMachine: Sendable {
     private var lastNetworking: DesiredNetworking?
     private var lastView: NameSpaceView?
     private(set) var index = TaskNetworkIndex()
-    private var serviceIndex = ServiceNetworkIndex()
+    private(set) var serviceIndex = ServiceNetworkIndex()
     private var policies = PolicyIndex()
     /// The tasks as they were last reconciled; nil when the next assignment must be reconciled in full.
     private var reconciled: TaskList?
@@ -121,7 +121,11 @@ package struct AgentMachine: Sendable {
             isProvisional = false
             if found != nil { effects += reconcile(at: time) }
         case .task(let id, let taskEvent):
-            if case .started = taskEvent { counts.started(tasks[id]) }
+            if case .started = taskEvent, let task = tasks[id] {
+                counts.started(task)
+                let common: [TaskPort] = commonPorts(beside: task) ?? []
+                machines[id]?.commonPorts = common
+            }
             effects += step(id, at: time) { $0.receive(taskEvent, at: time) }
         case .externalReadiness(let id, let isReady): if external.record(id, isReady: isReady) { isNetworkStale = true }
         case .container(let containerEvent): effects += observe(containerEvent, at: time)
@@ -360,6 +364,9 @@ package struct AgentMachine: Sendable {
             guard let id = taskIDsByContainer[containerID] else { return [] }
             if oomKilled { counts.ranOutOfMemory(tasks[id]) }
             return step(id, at: time) { $0.receive(.exited(code: code, oomKilled: oomKilled, cause: cause), at: time) }
+        case .failedChecks(let containerID, let failed):
+            guard let id = taskIDsByContainer[containerID] else { return [] }
+            return step(id, at: time) { $0.receive(.failedChecks(failed), at: time) }
         case .health(let containerID, let status, let output):
             guard let id = taskIDsByContainer[containerID] else { return [] }
             let event: TaskEvent
@@ -376,7 +383,7 @@ package struct AgentMachine: Sendable {
     /// What happens to a container before its task is known here must not be lost: it is adopted as it is then.
     private mutating func noteUnadopted(_ event: ContainerEvent) {
         switch event {
-        case .started, .signalled, .execEnded, .mounts, .runtimeRestarted: break
+        case .started, .signalled, .execEnded, .mounts, .failedChecks, .runtimeRestarted: break
         case .exited(let containerID, let code, _, _, _):
             guard taskIDsByContainer[containerID] == nil else { return }
             if found == nil, earlyExits.count < Self.earlyExitsMax { earlyExits[containerID] = code }

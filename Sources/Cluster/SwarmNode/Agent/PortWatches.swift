@@ -19,17 +19,22 @@ struct PortWatches: Sendable {
         let hasJustStarted: Bool = watches[id]?.isStarting == true
         watches[id] = watch
         let isInGrace: Bool = machine?.status.listeners.map { !$0.isOverdue && !$0.missing.isEmpty } == true
-        return .watchPorts(task: id, watch, hasHadTime: !isInGrace && !hasJustStarted)
+        return .watchPorts(task: id, watch, hasHadTime: !isInGrace && !hasJustStarted && watch?.search == nil)
     }
 
     private static func watch(of task: SwarmTask, _ machine: TaskMachine, _ namespaces: String) -> PortWatch? {
         let ports: [TaskPort: Set<String>] = task.checkedPorts.reduce(into: [:]) { all, port in
             all[port] = Set(WayIn.allCases.compactMap { $0.address(for: port, of: task) })
         }
-        guard !ports.isEmpty else { return nil }
+        guard !ports.isEmpty || task.hasOwnPorts else { return nil }
         let isOnHost: Bool = task.spec.networks?.contains { $0.target == "host" } == true
-        return PortWatch(
+        var watch = PortWatch(
             containerID: machine.containerID, namespace: isOnHost ? nil : namespaces + "/" + machine.containerID,
             ports: ports, isStarting: machine.status.state < .running)
+        guard ports.isEmpty else { return watch }
+        let isWaiting: Bool = machine.status.ownPorts?.awaited.isEmpty == false
+        watch.search = PortWatch.Search(
+            ignoring: task.options.readyIgnorePorts, wait: isWaiting ? task.ownPortsWait : nil)
+        return watch
     }
 }

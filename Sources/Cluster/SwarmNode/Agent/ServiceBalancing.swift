@@ -8,6 +8,7 @@ import SwarmModel
 struct ServiceBalancing {
     private let service: ServiceEndpoints
     private let tasks: ServiceNetworking
+    private let prefersLocal: Bool
     private let stable: ServiceNetworking.Backends
     private let canaries: ServiceNetworking.Backends
     private var basePolicy: BalancingPolicy = BalancingPolicy()
@@ -15,13 +16,11 @@ struct ServiceBalancing {
     init(_ service: ServiceEndpoints, tasks: ServiceNetworking) {
         (self.service, self.tasks) = (service, tasks)
         let options: ServiceOptions? = service.optionLabels == nil ? nil : service.options
-        // A canary's share holds on every node, so the preference applies within each version.
-        func side(isCanary: Bool) -> ServiceNetworking.Backends {
-            let hasLocal: Bool = tasks.backends(isCanary: isCanary, isLocalOnly: true).count > 0
-            return tasks.backends(isCanary: isCanary, isLocalOnly: hasLocal && options?.lbPolicy == .preferLocal)
-        }
-        stable = side(isCanary: false)
-        canaries = (service.canaryShare ?? .zero) == .zero ? .init() : side(isCanary: true)
+        let prefersLocal: Bool = options?.lbPolicy == .preferLocal
+        self.prefersLocal = prefersLocal
+        stable = Self.side(of: tasks, isCanary: false, prefersLocal: prefersLocal)
+        let hasShare: Bool = (service.canaryShare ?? .zero) != .zero
+        canaries = hasShare ? Self.side(of: tasks, isCanary: true, prefersLocal: prefersLocal) : .empty
         guard let options else { return }
         basePolicy.serviceID = service.id
         basePolicy.hashesSource = options.lbPolicy == .sourceHash
@@ -29,6 +28,17 @@ struct ServiceBalancing {
         if let expiry = service.faultExpiry, options.faultReset != .zero || options.faultDrop != .zero {
             basePolicy.faults = .init(reset: options.faultReset, drop: options.faultDrop, expiry: expiry)
         }
+    }
+
+    /// A canary's share holds on every node, so the preference applies within each version.
+    private static func side(
+        of tasks: ServiceNetworking, isCanary: Bool, prefersLocal: Bool, on port: TaskPort? = nil
+    ) -> ServiceNetworking.Backends {
+        if prefersLocal {
+            let local: ServiceNetworking.Backends = tasks.backends(isCanary: isCanary, isLocalOnly: true, on: port)
+            if local.count > 0 { return local }
+        }
+        return tasks.backends(isCanary: isCanary, isLocalOnly: false, on: port)
     }
 
     /// By network.
@@ -51,6 +61,7 @@ struct ServiceBalancing {
         }
         let isDualStack: Bool = stable.count + canaries.count > 0 && stable.ipv4OnlyCount + canaries.ipv4OnlyCount == 0
         let addresses: [PortAddress] = service.optionLabels == nil ? [] : service.options.portAddresses
+        let closed: Set<TaskPort> = tasks.closedPorts
         return service.ports.compactMap { port in
             guard !port.isHostMode, let target = port.targetPort.flatMap(UInt16.init(exactly:)),
                 let transport = TransportProtocol(rawValue: port.effectiveProtocol),
@@ -59,6 +70,10 @@ struct ServiceBalancing {
             var published: PublishedPort = PublishedPort(
                 transport: transport, publishedPort: number, targetPort: target, mode: .ingress, backends: backends)
             (published.policy, published.isDualStack) = (policy, isDualStack)
+            if let own = TaskPort(targetOf: port), closed.contains(own) {
+                let able = Self.side(of: tasks, isCanary: false, prefersLocal: prefersLocal, on: own)
+                published.backends = Self.addresses(of: able, on: ingress)
+            }
             published.otherTargets = tasks.otherTargets(of: port, on: ingress)
             published.policy.restrict(port, of: service.id, to: addresses)
             return published

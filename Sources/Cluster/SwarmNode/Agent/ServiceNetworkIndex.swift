@@ -59,6 +59,8 @@ struct ServiceNetworkIndex: Sendable {
     var publishedPorts: [PublishedPort] { ports.flatMap(\.ports) }
     var publishesDualStackTask: Bool { !dualStackPublishers.isEmpty }
 
+    func commonPorts(of service: ObjectID) -> [TaskPort]? { entries[service]?.commonPorts }
+
     func lost(on network: ObjectID) -> Set<IPv4Address> {
         Set(servicesWithLostTasks.flatMap { entries[$0]?.disconnected[network] ?? [] })
     }

@@ -35,11 +35,23 @@ struct ServiceNetworking: Sendable {
             if !task.isDualStack { ipv4OnlyCount += amount }
             ServiceNetworking.count(task, amount, in: &addresses)
         }
+
+        fileprivate init(merging parts: [Backends] = []) {
+            for part in parts {
+                count += part.count
+                ipv4OnlyCount += part.ipv4OnlyCount
+                addresses.merge(part.addresses) { $0 + $1 }
+            }
+            if parts.count > 1 { addresses = addresses.mapValues { $0.sorted() } }
+        }
+
+        static var empty: Backends { Backends() }
     }
 
     private struct Group: Hashable {
         var isCanary: Bool
         var isLocalOnly: Bool
+        var listening: TaskListening?
     }
 
     private let serviceID: ObjectID
@@ -63,8 +75,43 @@ struct ServiceNetworking: Sendable {
     /// until there is a new one, because only its probe may have failed.
     var disconnected: [ObjectID: [IPv4Address]] { primaryCount > 0 ? lost.merging(nonPrimaries) { $0 + $1 } : lost }
 
-    func backends(isCanary: Bool, isLocalOnly: Bool) -> Backends {
-        groups[Group(isCanary: isCanary, isLocalOnly: isLocalOnly)] ?? Backends()
+    /// A task that has yet to listen is left out while another has come further. With `port`, so is one that does not
+    /// listen there while another does.
+    func backends(isCanary: Bool, isLocalOnly: Bool, on port: TaskPort? = nil) -> Backends {
+        // A canary never displaces the stable tasks, because it must get no more than its share.
+        let waiting: Set<TaskListening?> = waitingKinds(includingCanaries: isCanary, on: port)
+        let chosen: [Backends] = groups.filter { group, _ in
+            group.isCanary == isCanary && group.isLocalOnly == isLocalOnly && !waiting.contains(group.listening)
+        }.map(\.value)
+        return Backends(merging: chosen)
+    }
+
+    /// The ports on which some backend does not listen.
+    var closedPorts: Set<TaskPort> { Set(groups.keys.flatMap { $0.listening?.closed ?? [] }) }
+
+    /// The ports on which all backends listen, apart from those that wait for a port. Nil if none is known.
+    var commonPorts: [TaskPort]? {
+        let settled: [TaskListening] = groups.keys.compactMap(\.listening).filter(\.awaited.isEmpty)
+        return settled.first?.open.filter { port in settled.allSatisfy { $0.open.contains(port) } }.sorted()
+    }
+
+    private func waitingKinds(includingCanaries: Bool, on port: TaskPort? = nil) -> Set<TaskListening?> {
+        let kinds: [TaskListening] = groups.keys.filter { !$0.isLocalOnly && (includingCanaries || !$0.isCanary) }
+            .compactMap(\.listening)
+        guard kinds.count > 1 else { return [] }
+        let served: Set<TaskPort> = Set(kinds.flatMap(\.open))
+        let able: [TaskListening] = kinds.filter { kind in
+            port.map { !served.contains($0) || !kind.closed.contains($0) } ?? true
+        }
+        let best: TaskListening.Rank? = able.map { $0.rank(beside: served) }.min()
+        let chosen: Set<TaskListening> = Set(able.filter { $0.rank(beside: served) == best })
+        return Set(kinds.filter { !chosen.contains($0) }.map(Optional.some))
+    }
+
+    private func waitingAddresses(on network: ObjectID) -> [IPv4Address]? {
+        let waiting: Set<TaskListening?> = waitingKinds(includingCanaries: true)
+        let found: [Backends] = groups.filter { !$0.key.isLocalOnly && waiting.contains($0.key.listening) }.map(\.value)
+        return Backends(merging: found).addresses[network]
     }
 
     /// The backends whose version has another target for the published port.
@@ -86,7 +133,9 @@ struct ServiceNetworking: Sendable {
 
     private mutating func count(_ task: TaskNetworking, _ amount: Int) {
         for isLocalOnly in [false, true] where task.isBackend && (task.isLocal || !isLocalOnly) {
-            groups[Group(isCanary: task.isCanary, isLocalOnly: isLocalOnly), default: Backends()].count(task, amount)
+            let group = Group(isCanary: task.isCanary, isLocalOnly: isLocalOnly, listening: task.endpoint?.listening)
+            groups[group, default: Backends()].count(task, amount)
+            if groups[group]?.count == 0 { groups[group] = nil }
         }
         for (network, record) in task.records(inService: serviceID) {
             if record.fallbackRank == nil {
@@ -128,6 +177,7 @@ struct ServiceNetworking: Sendable {
         (record.endpoints, record.fallbacks) = (serving[network] ?? [], fallbacks[network] ?? [])
         (record.stack, record.slotHostnames) = (service.stack, service.slotHostnames)
         if service.options.hasPrimaryProbe { record.replicas = replicas[network] ?? [] }
+        if record.virtualIP == nil { record.waiting = waitingAddresses(on: network) }
         record.isIPv4Only = externalCount > 0
         record.ports = service.ports.compactMap { port in
             guard let number = port.targetPort.flatMap(UInt16.init(exactly:)), number != 0 else { return nil }

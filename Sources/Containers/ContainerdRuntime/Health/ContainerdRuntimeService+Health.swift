@@ -27,7 +27,8 @@ extension ContainerdRuntimeService {
         if table[id].health == nil {
             guard let settings = record.healthSettings else { return }
             table[id].health = HealthWatch(
-                machine: HealthMachine(settings: settings, wasHealthy: record.isHealthy == true))
+                machine: HealthMachine(
+                    settings: settings, wasHealthy: record.isHealthy == true, checksEarly: hasStartGate(id)))
         }
         let age = Self.wallTime() - (record.startedAt ?? Self.wallTime())
         stepHealth(of: id, .started(age: age))
@@ -51,11 +52,13 @@ extension ContainerdRuntimeService {
     private func perform(_ effect: HealthMachine.Effect, of id: String) {
         switch effect {
         case .run(let check):
-            guard let settings = table[id].health?.machine.settings else { return }
+            guard let machine = table[id].health?.machine else { return }
             table[id].health?.check = Task {
-                let event = await self.runHealthCheck(check, settings, in: id)
+                let event = await self.runHealthCheck(check, of: machine, in: id)
                 guard !Task.isCancelled else { return }
-                if case .finished(_, let result) = event { self.metrics.recordHealthCheck(exitCode: result.exitCode) }
+                if case .finished(_, let result) = event, !machine.isEarly || result.exitCode == 0 {
+                    self.metrics.recordHealthCheck(exitCode: result.exitCode)
+                }
                 self.stepHealth(of: id, event)
             }
         case .kill: table[id].health?.check?.cancel()
@@ -63,6 +66,7 @@ extension ContainerdRuntimeService {
             logger.warning(
                 "cannot run a container's health check; its health status is unchanged",
                 metadata: ["container.id": "\(id)", "error": "\(reason)"])
+        case .showFailures(let failed): broadcast(.failedChecks(containerID: id, failed))
         case .report(let status, let output):
             table[id].updateRecord { $0.isHealthy = status == .healthy }
             // Lost, the status is only found out again after a restart.
@@ -72,6 +76,17 @@ extension ContainerdRuntimeService {
                     containerID: id, status == .healthy ? .healthy : status == .unhealthy ? .unhealthy : .starting,
                     output: output))
         }
+    }
+
+    /// A temporary server may come or go during a check, so the gate must be open both before and after it.
+    private func runHealthCheck(_ check: Int, of machine: HealthMachine, in id: String) async -> HealthMachine.Event {
+        guard machine.status == .starting, hasStartGate(id) else {
+            return await runHealthCheck(check, machine.settings, in: id)
+        }
+        guard await startGateAllowsCheck(in: id, isEarly: machine.isEarly) else { return .tooSoon(check: check) }
+        let event: HealthMachine.Event = await runHealthCheck(check, machine.settings, in: id)
+        guard case .finished(_, let result) = event, result.exitCode == 0 else { return event }
+        return await startGateAllowsCheck(in: id, isEarly: machine.isEarly) ? event : .tooSoon(check: check)
     }
 
     private func runHealthCheck(_ check: Int, _ settings: HealthSettings, in id: String) async -> HealthMachine.Event {

@@ -4,6 +4,8 @@ import SwarmModel
 /// Runs TCP and HTTP checks. A cancelled check ends soon.
 package protocol NetworkProbing: Sendable {
     func run(_ check: ProbeCheck, at location: ProbeTarget.Location) async -> ProbeOutcome
+    /// The listening sockets of a network namespace, or without one, those of the processes. Nil if they are unknown.
+    func sockets(in namespace: String?, of processes: [Int]) async -> [BoundSocket]?
 }
 
 extension NetworkProbing {

@@ -15,11 +15,20 @@ package struct ListenerSchedule: Sendable {
 
     package struct Report: Sendable, Equatable {
         package let listeners: Listeners?
+        /// What a ``PortWatch/Search`` has found.
+        var open: [TaskPort]?
+        var hasWaited: Bool = false
+
+        package func event(of watch: PortWatch) -> TaskEvent {
+            watch.search == nil ? .listeners(listeners) : .ownPorts(open, hasWaited: hasWaited)
+        }
     }
 
     package static let sweepInterval: Duration = .seconds(10)
     /// The most tasks of one batch outside the sweep.
     private static let maximumBatch: Int = 64
+    /// A task that has listened nowhere for this long is taken for a worker, and is read only in the sweeps.
+    private static let searchTime: Duration = .seconds(300)
 
     private struct Entry: Sendable {
         let watch: PortWatch
@@ -67,6 +76,21 @@ package struct ListenerSchedule: Sendable {
         let age: Duration = now - entry.since
         let isLate: Bool = age >= Listeners.gracePeriod
         let next: Instant = now + min(max(age / 4, .milliseconds(100)), .seconds(isLate ? 2 : 1))
+        if let search = watch.search, case .sockets(let sockets) = reading {
+            var open: [TaskPort] = search.ports(among: sockets)
+            // Each report is a write to the Raft log, so ports that an old task opens on demand are no news.
+            let kept: [TaskPort] = entry.reported?.open?.filter(open.contains) ?? []
+            if age >= Self.searchTime, !kept.isEmpty { open = kept }
+            if search.wait != nil {
+                due[id] = next
+            } else if open.isEmpty, age < Self.searchTime {
+                due[id] = now + max(age / 3, .milliseconds(100))
+            }
+            let hasWaited: Bool = !watch.isStarting && search.wait.map { age >= $0 } == true
+            let report = Report(listeners: nil, open: open, hasWaited: hasWaited)
+            entries[id]?.reported = report
+            return report == entry.reported ? nil : report
+        }
         var found: Listeners?
         switch reading {
         case .hidden: set(id, nil, at: now)

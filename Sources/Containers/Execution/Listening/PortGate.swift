@@ -4,8 +4,12 @@ import SwarmModel
 struct PortGate: Sendable, Equatable {
     private let checked: [TaskPort]
     private let awaited: [TaskPort]
+    let hasOwnPorts: Bool
 
-    init(_ task: SwarmTask) { (checked, awaited) = (task.checkedPorts, task.awaitedPorts) }
+    init(_ task: SwarmTask) {
+        (checked, awaited) = (task.checkedPorts, task.awaitedPorts)
+        hasOwnPorts = task.hasOwnPorts
+    }
 
     var hasPorts: Bool { !checked.isEmpty }
 

@@ -9,16 +9,39 @@ package struct BoundSocket: Sendable, Hashable {
     package init(_ address: String, _ port: TaskPort) { (self.address, self.port) = (address, port) }
 
     fileprivate var isLoopback: Bool { address.hasPrefix("127.") || address == "::1" }
+    /// Whether other containers can connect to it.
+    var isReachable: Bool { !isLoopback && !(port.isUDP && port.number >= PortWatch.firstEphemeralPort) }
+    /// Whether it is a server's socket that only the task itself can reach.
+    var isPrivate: Bool { isLoopback && !port.isUDP && address != PortWatch.resolverAddress }
     fileprivate var host: String { address.contains(":") ? "[\(address)]" : address }
 }
 
 /// The ports of one task on which its node looks for listeners.
 package struct PortWatch: Sendable, Equatable {
+    /// For a task that has no ports to check, the node finds its `OwnPorts`.
+    package struct Search: Sendable, Equatable {
+        let ignored: [TaskPort]
+        /// How much longer the task waits for the other tasks' ports; nil if it awaits none.
+        let wait: Duration?
+
+        package init(ignoring ignored: [TaskPort] = [], wait: Duration? = nil) {
+            self.ignored = ignored
+            self.wait = wait
+        }
+
+        /// Ports that the kernel has chosen differ from task to task, so they count only if there are no others.
+        func ports(among sockets: [BoundSocket]) -> [TaskPort] {
+            let all: Set<TaskPort> = Set(sockets.filter(\.isReachable).map(\.port)).subtracting(ignored)
+            let fixed: [TaskPort] = TaskPort.withoutRanges(all.filter { $0.number < PortWatch.firstEphemeralPort })
+            return Array(fixed.isEmpty ? all.sorted().prefix(1) : fixed.prefix(TaskPort.maximumChecked))
+        }
+    }
+
     private static let maximumOthers: Int = 4
     /// The embedded DNS server has sockets in every task.
-    private static let resolverAddress: String = "127.0.0.11"
+    fileprivate static let resolverAddress: String = "127.0.0.11"
     /// From here on, the kernel gives ports to clients, whose UDP sockets look like those of servers.
-    private static let firstEphemeralPort: UInt16 = 32_768
+    fileprivate static let firstEphemeralPort: UInt16 = 32_768
 
     package let containerID: String
     /// Nil on the host's network.
@@ -27,6 +50,8 @@ package struct PortWatch: Sendable, Equatable {
     package let ports: [TaskPort: Set<String>]
     /// The grace period begins again when the task has started.
     package let isStarting: Bool
+    /// Set in place of `ports`.
+    package var search: Search?
 
     package init(containerID: String, namespace: String?, ports: [TaskPort: Set<String>], isStarting: Bool) {
         (self.containerID, self.namespace, self.ports, self.isStarting) = (containerID, namespace, ports, isStarting)

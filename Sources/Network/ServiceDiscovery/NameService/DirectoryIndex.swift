@@ -48,6 +48,8 @@ struct ZoneIndex: Sendable {
         var serviceID: String?
         var listsTasks = false
         var isIPv4Only = false
+        /// The service's own tasks get these instead, because members of a cluster find each other before they listen.
+        var memberAddresses: [IPv4Address]?
     }
 
     private enum Edit { case add, remove }
@@ -133,8 +135,9 @@ struct ZoneIndex: Sendable {
     private mutating func edit(_ change: Edit, _ service: ServiceRecord) {
         let all = taskAddresses[service.id] ?? []
         var own = Entry(
-            rank: .serviceName, addresses: service.virtualIP.map { [$0] } ?? all, stack: service.stack,
-            serviceID: service.id, isIPv4Only: service.isIPv4Only && service.virtualIP != nil)
+            rank: .serviceName, addresses: service.virtualIP.map { [$0] } ?? service.withoutWaiting(all),
+            stack: service.stack, serviceID: service.id, isIPv4Only: service.isIPv4Only && service.virtualIP != nil)
+        if service.virtualIP == nil, service.waiting != nil { own.memberAddresses = all }
         var tasks = Entry(
             rank: .serviceName, addresses: all, stack: service.stack, serviceID: service.id, listsTasks: true)
         for name in [service.name] + service.aliases {

@@ -118,6 +118,13 @@ struct NameLookup {
     private func best(of name: Name, in zone: ZoneIndex, where isEligible: (ZoneIndex.Entry) -> Bool) -> Match? {
         let entries = zone.entries[name]?.filter(isEligible) ?? []
         guard let rank = entries.map(\.rank).min() else { return nil }
-        return Match(zone: zone, entries: entries.filter { $0.rank == rank })
+        return Match(zone: zone, entries: entries.filter { $0.rank == rank }.map(asSeen))
+    }
+
+    private func asSeen(_ entry: ZoneIndex.Entry) -> ZoneIndex.Entry {
+        guard let all = entry.memberAddresses, entry.serviceID == scope.serviceID else { return entry }
+        var whole: ZoneIndex.Entry = entry
+        whole.addresses = all
+        return whole
     }
 }

@@ -46,6 +46,8 @@ package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     package var replicas: [IPv4Address]?
     /// They are not forwarded while their slot has no task.
     package var slotHostnames: [String]?
+    /// The tasks that have yet to listen where others do. A name without a virtual IP leaves them out.
+    package var waiting: [IPv4Address]?
     /// Nil if there are none.
     private var storedFallbacks: KeyedList<EndpointRecord>?
 
@@ -56,8 +58,13 @@ package struct ServiceRecord: Sendable, Equatable, Identifiable, Codable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case id, name, aliases, virtualIP, endpoints, stack, ports, isIPv4Only, replicas, slotHostnames
+        case id, name, aliases, virtualIP, endpoints, stack, ports, isIPv4Only, replicas, slotHostnames, waiting
         case storedFallbacks = "fallbacks"
+    }
+
+    package func withoutWaiting(_ addresses: [IPv4Address]) -> [IPv4Address] {
+        guard let left = waiting.map(Set.init) else { return addresses }
+        return addresses.filter { !left.contains($0) }
     }
 
     /// `id` defaults to the name.

@@ -16,6 +16,8 @@ package struct ResolverScope: Sendable, Equatable, Codable {
     package var search: [String]?
     /// The stack of the container's service. Its names hide equal names of other stacks.
     package var stack: String?
+    /// The container's service, whose name gives it also the tasks that do not listen yet.
+    package var serviceID: String?
     /// Names that only this container uses, with those that they stand for.
     private(set) var links: [Name: Name] = [:]
 

@@ -64,7 +64,9 @@ struct NetworkExpectation: Sendable {
             var listed = ExpectedTable.Row(subject: "", values: addresses)
             listed.optional = Set((serving[service.id] ?? []).filter(service.routesAsCanary).compactMap(address))
             if options.hasReadinessProbe { listed.optional.formUnion(external.map(\.description)) }
-            var balanced = listed
+            var preferred = listed
+            preferred.optional.formUnion(Self.lagging(serving[service.id] ?? []).compactMap(address))
+            var balanced = preferred
             let members = (serving[service.id] ?? []).filter { $0.role ?? .primary != .primary }.compactMap(address)
             if !members.isEmpty { balanced = .init(subject: "", values: addresses.filter { !members.contains($0) }) }
             if options.lbPolicy == .preferLocal { balanced.match = .nonEmptySubset }
@@ -77,7 +79,7 @@ struct NetworkExpectation: Sendable {
                 }
                 continue
             }
-            var own = listed
+            var own = preferred
             if let virtualIP {
                 balanced.subject = "virtual IP \(virtualIP) of service \(name)"
                 balancers[virtualIP.description] = balanced
@@ -122,6 +124,15 @@ struct NetworkExpectation: Sendable {
 
     private func table(_ kind: TableID.Kind, _ rows: Rows) -> ExpectedTable {
         ExpectedTable(TableID(kind, network: network.id), rows)
+    }
+
+    /// The tasks that balancers may leave out, because others listen where they do not.
+    private static func lagging(_ tasks: [SwarmTask]) -> [SwarmTask] {
+        let kinds: [TaskListening?] = tasks.map { TaskListening(of: $0, with: $0.status) }
+        guard Set(kinds.compactMap(\.self)).count > 1 else { return [] }
+        return zip(tasks, kinds).filter { _, kind in
+            kind.map { $0.isSilent || !$0.closed.isEmpty || !$0.awaited.isEmpty } ?? false
+        }.map(\.0)
     }
 
     private static func isServing(_ task: SwarmTask, _ store: ObjectStore) -> Bool {

@@ -14,8 +14,12 @@ enum TaskWait: Hashable {
     case database(text: String?)
     case restartDelay, predecessor, preparation, start, healthCheck, readiness, unhealthy, routing
     case replacement, handover, storage, stop, quarantine, silentNode, downNode, sidecar, partner, singleWriter
+    /// The task runs, and has yet to listen where the other tasks do.
+    case ownPorts
+    /// The task still serves.
+    case failingCheck
 
-    /// Returns nil for a task that has ended, or that serves and is meant to.
+    /// Returns nil for a task that has ended, or that serves well and is meant to.
     init?(_ task: SwarmTask, slot: [SwarmTask], _ context: ExplainContext) {
         let (status, nodeState) = (task.status, context.store.nodes[task.nodeID ?? ""]?.status.state)
         guard !task.hasEnded, task.isWanted || status.state >= .assigned else { return nil }
@@ -72,7 +76,9 @@ enum TaskWait: Hashable {
         if task.status.isNotReady == true || task.status.reason == .notReady { return .readiness }
         if task.status.state == .starting { return .healthCheck }
         if task.evictionDeadline != nil { return .replacement }
-        return task.awaitsRouting == true ? .routing : nil
+        if task.status.ownPorts?.missing.isEmpty == false { return .ownPorts }
+        if task.awaitsRouting == true { return .routing }
+        return task.status.failingCheck == nil ? nil : .failingCheck
     }
 
     /// What follows the name of one task, and of several.
@@ -95,6 +101,8 @@ enum TaskWait: Hashable {
         case .healthCheck: `is`("starting")
         case .readiness:
             ("fails its readiness probe and gets no traffic", "fail the readiness probe and get no traffic")
+        case .ownPorts: ("does not listen yet", "do not listen yet")
+        case .failingCheck: ("fails its health check, and still serves", "fail the health check, and still serve")
         case .unhealthy: `is`("unhealthy and being stopped")
         case .routing: waits("to be added to every node's load balancers")
         case .replacement: `is`("serving on a drained node until a replacement is ready")

@@ -50,7 +50,9 @@ struct WaitFindings {
         }
         finding.until = entries.compactMap { end(of: wait, $0) }.max()
         addAdvice(for: wait, tasks[0], to: &finding)
-        if [.healthCheck, .readiness, .unhealthy].contains(wait) { finding.output = context.output(of: tasks[0]) }
+        if [.healthCheck, .readiness, .unhealthy, .failingCheck].contains(wait) {
+            finding.output = context.output(of: tasks[0])
+        }
         return finding
     }
 
@@ -69,6 +71,10 @@ struct WaitFindings {
         case .sidecar:
             (tasks.flatMap(context.store.troubledSidecars).isEmpty ? .waiting : .problem, .start, "awaits-sidecar")
         case .preparation: (.waiting, .start, "preparing")
+        case .healthCheck where tasks.contains(where: { $0.status.failingCheck?.count ?? 0 > 0 }):
+            (.waiting, .health, StatusReason.failingHealthCheck.rawValue)
+        case .failingCheck: (.problem, .health, StatusReason.failingHealthCheck.rawValue)
+        case .ownPorts: (.waiting, .ports, StatusReason.notListening.rawValue)
         case .start, .healthCheck: (.waiting, .start, "starting")
         // A probe is expected to fail while its task starts.
         case .readiness: (tasks.contains { $0.status.state == .running } ? .problem : .waiting, .health, "not-ready")
@@ -135,8 +141,13 @@ struct WaitFindings {
             if let port = task.awaitedPorts.first(where: { status.listeners?.isOpen($0) == false }) {
                 return "starting for \(since); it gets no traffic until clients can reach its port \(port)"
             }
+            if let failed = status.failingCheck { return "starting for \(since); its \(failed.text)" }
             let check = task.options.hasReadinessProbe ? "health check or readiness probe" : "health check"
             return "starting for \(since); it gets no traffic until any \(check) passes"
+        case .failingCheck: return status.failingCheck?.text
+        case .ownPorts:
+            let ports: String = (status.ownPorts?.missing ?? []).map(\.description).joined(separator: ", ")
+            return "the other tasks listen on \(ports), and keep the traffic meanwhile"
         case .readiness: return context.shown(status.err ?? "not ready")
         case .unhealthy: return "failed its health check \(since) ago"
         case .replacement: return "stops in \(left) at the latest"
@@ -208,7 +219,8 @@ struct WaitFindings {
             finding.remedies = task.neededSidecars.map { "See `swarmctl explain \(Wording.quoted($0.name))`." }
         case .readiness:
             finding.remedies = ["Fix the application, or the probe (--ready-http, --ready-tcp or --ready-cmd)."]
-        case .unhealthy: finding.remedies = [TaskEnding.healthRemedy]
+        case .unhealthy, .failingCheck: finding.remedies = [TaskEnding.healthRemedy]
+        case .healthCheck where task.status.failingCheck != nil: finding.remedies = [TaskEnding.healthRemedy]
         case .routing:
             let limit = Wording.duration(DrainSettings.confirmationTimeout)
             finding.details = ["The leader waits up to \(limit) for a node that does not confirm the change."]

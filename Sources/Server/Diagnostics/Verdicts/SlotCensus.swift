@@ -103,7 +103,7 @@ struct SlotCensus {
         } else if task.quarantine != nil {
             slot.obstacle = .quarantined
         } else if state == .running || max(task.createdAt, task.startAfter ?? .zero) + Self.startLimit < now {
-            slot.obstacle = task.status.reason ?? .notReady
+            slot.obstacle = task.status.reason ?? (task.status.failingCheck == nil ? .notReady : .failingHealthCheck)
         } else if state < .assigned, task.status.err != nil {
             slot.obstacle = task.status.reason ?? .noSuitableNode
         }

@@ -56,6 +56,12 @@ enum DockerForm {
         if task.isHandingOver == true, status.err == nil, let failure = status.roleReport?.handOverFailure {
             status.setError("hand-over failed: " + failure, .handOverFailed)
         }
+        if let failed = status.failingCheck, task.desiredState <= .complete {
+            // Clients take an error of a running task to mean that it does not serve, and this one still does.
+            status.message = failed.text
+            if status.state == .starting { status.err = failed.text }
+            status.reason = .failingHealthCheck
+        }
         if task.assignedRole != nil, task.role != .undecided { status.shownRole = task.role?.rawValue }
         return status.withResolvedReason
     }

@@ -47,7 +47,7 @@ final class ContainerEvents {
         case .signalled(let id, let signal): (id, "kill", ["signal": String(signal)])
         case .execEnded(let id, let exec, let code): (id, "exec_die", ["execID": exec, "exitCode": String(code)])
         case .health(let id, let status, _): (id, "health_status: \(status.rawValue)", [:])
-        case .mounts, .runtimeRestarted: nil
+        case .mounts, .failedChecks, .runtimeRestarted: nil
         }
     }
 }

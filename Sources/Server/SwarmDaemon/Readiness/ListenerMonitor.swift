@@ -44,7 +44,7 @@ final class ListenerMonitor {
             guard let report = schedule.record(reading, of: task.id, task.watch, at: context.clock.now()) else {
                 continue
             }
-            driver.step(.agent(.task(task.id, .listeners(report.listeners))))
+            driver.step(.agent(.task(task.id, report.event(of: task.watch))))
         }
         isReading = false
         setTimer()

@@ -1,11 +1,14 @@
 import ContainerdRuntime
 import Execution
 import Glibc
+import LinuxNetwork
 import SwarmCore
 import SwarmModel
 
 /// The TCP and HTTP checks of readiness probes and health checks.
 struct SocketProber: NetworkProbing {
+    private static let listeners = ListenerReader()
+
     /// The addresses of a task on the host's network.
     var hostAddresses: @Sendable () -> [String]
 
@@ -23,6 +26,13 @@ struct SocketProber: NetworkProbing {
         } catch {
             return error.isNodeFault ? .inconclusive(error.reason) : .failed(error.reason)
         }
+    }
+
+    func sockets(in namespace: String?, of processes: [Int]) async -> [BoundSocket]? {
+        let owner: ConnectionCounter.Owner = namespace.map { .namespace(path: $0) } ?? .processes(processes)
+        let query = ListenerReader.Query(owner, tcpPorts: [], needsUDP: false)
+        let found: [ListenerReader.Socket]? = await Self.listeners.read([query])[0]
+        return found?.map { BoundSocket($0.address, TaskPort($0.port, isUDP: $0.isUDP)) }
     }
 
     /// Tries each address that a task's server may listen on, until one accepts.

@@ -117,3 +117,23 @@ fi
 ctl service rm cache scratch >/dev/null
 succeeds stack rm shop
 succeeds secret rm postgres_password
+
+echo "a first start, on whose temporary server pg_isready passes"
+printf '#!/bin/sh\nuntil [ -e /tmp/go ]; do sleep 0.1; done\n' | ctl config create first-data - >/dev/null
+# The one has only early checks, and the other only regular ones.
+for interval in 1h 200ms; do
+  ctl service create -d --no-resolve-image --name "fresh-$interval" --constraint node.hostname==node1 \
+    --config source=first-data,target=/docker-entrypoint-initdb.d/wait.sh,mode=0555 --env POSTGRES_PASSWORD=secret \
+    --health-cmd 'pg_isready -U postgres' --health-interval $interval --health-retries 999 postgres:debian >/dev/null
+done
+in_fresh() { ctl exec "$(ctl ps -q --filter "name=fresh-$1")" "${@:2}"; }
+for interval in 1h 200ms; do eventually 60 "the temporary server" in_fresh $interval pg_isready -U postgres; done
+for _ in $(seq 10); do in_fresh 1h pg_isready -q -U postgres && sleep 0.2; done
+is "the tasks that run during their set-up" "0 0" "$(running fresh-1h) $(running fresh-200ms)"
+for interval in 1h 200ms; do in_fresh $interval touch /tmp/go; done
+for interval in 1h 200ms; do
+  eventually 30 "the lasting server" runs "fresh-$interval" 1
+  in_fresh $interval pg_isready -q -h 127.0.0.1 -U postgres
+done
+ctl service rm fresh-1h fresh-200ms >/dev/null
+succeeds config rm first-data

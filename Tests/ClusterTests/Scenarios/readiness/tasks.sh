@@ -90,3 +90,33 @@ eventually 30 "the command's output" shows ready '^ready.2 Running .*not ready: 
 eventually 20 "only task 1 to serve" served_by slot1 1
 is "the tasks after all changes" "$tasks" "$(ctl service ps -q ready | sort)"
 ctl service rm ready >/dev/null
+
+echo "== listening: a new task gets no traffic before it listens, and no published port has to tell"
+for mode in vip dnsrr; do
+  create --name "late-$mode" --network probed --endpoint-mode $mode --constraint node.hostname==node2 \
+    --hostname 'slot{{.Task.Slot}}' busybox:latest \
+    sh -c "until [ \$(hostname) = slot1 ] || [ -e /go ]; do sleep 0.1; done; $who"
+done
+# A name with several addresses has one for each task that gets traffic.
+late_servers() { [ "$(servers box "http://$(ask box.1 late-vip)")" = "$1" ] && [ "$(ask box.1 late-dnsrr | wc -l)" = "$2" ]; }
+lists_both() { [ "$(ask box.1 "tasks.$1" | wc -l)" = 2 ]; }
+eventually 30 "the first tasks" late_servers slot1 1
+ctl service scale -d late-vip=2 late-dnsrr=2 >/dev/null
+for mode in vip dnsrr; do eventually 30 "the second task of late-$mode" lists_both "late-$mode"; done
+eventually 10 "only the tasks that listen to get traffic" late_servers slot1 1
+is "the members' own view" 2 "$(cluster enter 2 late-dnsrr.2 dig +short late-dnsrr @127.0.0.11 | wc -l)"
+is_consistent 1
+for container in $(cluster ctl 2 ps -q --filter 'name=late-.*\.2\.'); do cluster ctl 2 exec "$container" touch /go; done
+eventually 20 "both tasks to get traffic" late_servers "slot1 slot2" 2
+ctl service rm late-vip late-dnsrr >/dev/null
+
+echo "== health: the first check comes early, and failures show before the retries end"
+create --name early --health-cmd 'wget -qO- http://127.0.0.1/' --health-interval 1h -p 8072:80 busybox:latest httpd -f -h /www
+create --name ailing --constraint node.hostname==node1 --health-cmd 'echo private; test ! -e /sick' --health-interval 300ms \
+  --health-retries 999 busybox:latest sleep 10000
+for service in early ailing; do eventually 30 "$service to be healthy" runs $service 1; done
+ctl service exec ailing touch /sick
+is_ailing() { ctl service ps --no-trunc --format '{{.CurrentState}} {{.Error}}' ailing | finds -E '^Running .*"health check failed \([0-9]+ of 999\)"$'; }
+eventually 20 "the failures to show" is_ailing
+is "the error for Docker's client" "" "$(docker service ps --format '{{.Error}}' ailing)"
+ctl service rm early ailing >/dev/null

@@ -5,6 +5,7 @@ import Testing
 /// The names of tasks that do not serve.
 @Suite struct FallbackTests {
     private var zones: [String: NetworkZone] = [:]
+    private var caller: String?
 
     /// The network `front` is dual-stack, and comes before `back`.
     init() throws {
@@ -35,6 +36,7 @@ import Testing
     private func response(_ name: String, _ type: UInt16 = Question.a, stack: String? = nil) -> [UInt8]? {
         var scope: ResolverScope = ResolverScope(networks: ["front", "back"])
         scope.stack = stack
+        scope.serviceID = caller
         var generator: SeededGenerator = SeededGenerator(seed: 1)
         let resolution: Resolution = ServiceResolver.resolve(
             query(name, type: type), isStream: false, in: DirectoryIndex(ServiceDirectory(networks: zones)),
@@ -45,6 +47,16 @@ import Testing
 
     private func addresses(_ name: String, stack: String? = nil) -> [String]? {
         response(name, stack: stack).flatMap(Reply.init)?.addresses.sorted()
+    }
+
+    @Test mutating func `only the service's own name leaves out a task that does not listen, and only for others`() {
+        var service = ServiceRecord(name: "db", endpoints: [1, 2].map { Self.task("db.\($0)", 10 + $0, rank: nil) })
+        service.waiting = [address("10.0.1.12")]
+        zones["front"]?.services.put(service)
+        let both: [String] = ["10.0.1.11", "10.0.1.12"]
+        #expect(addresses("db") == ["10.0.1.11"] && addresses("tasks.db") == both && addresses("db.2") == ["10.0.1.12"])
+        caller = "db"
+        #expect(addresses("db") == both)
     }
 
     private func answerCount(_ name: String, _ type: UInt16) -> Int? { response(name, type).map { Int($0[7]) } }

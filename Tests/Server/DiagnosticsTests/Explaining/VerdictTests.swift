@@ -31,6 +31,16 @@ struct VerdictTests {
         swarm.report(task, state) { $0.listeners = Listeners(ports, isOverdue: isLate) }
     }
 
+    @Test mutating func `failing health checks are explained with their count, while the task serves`() throws {
+        swarm.create()
+        swarm.report(try swarm.task(), .starting) { $0.failedChecks = FailedChecks(count: 1, limit: 3) }
+        #expect(try swarm.finding("failing-health-check").details[0].hasSuffix("health check failed (1 of 3)"))
+        swarm.report(try swarm.task(), .running) { $0.failedChecks = FailedChecks(count: 2, limit: 3) }
+        let finding = try swarm.finding("failing-health-check")
+        #expect(finding.severity == .problem && finding.details[0].hasSuffix("health check failed (2 of 3)"))
+        #expect(try swarm.task().isServing)
+    }
+
     @Test mutating func `a service is down without a primary, and degraded with two`() throws {
         swarm.create(replicas: 2) { $0.labels = ["com.swarmd.primary.cmd": "role"] }
         swarm.startTasks()

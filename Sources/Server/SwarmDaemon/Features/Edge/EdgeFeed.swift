@@ -77,7 +77,8 @@ actor EdgeFeed {
                     canaryShare: service.policy.canary?.share ?? .zero, virtualIP: service.virtualIP)
             } else {
                 // With `dnsrr`, a service has only DNS records.
-                backends = Backends(stable: record?.endpoints.map(\.address).sorted() ?? [])
+                let all = record?.endpoints.map(\.address).sorted() ?? []
+                backends = Backends(stable: record?.withoutWaiting(all) ?? [])
             }
             for endpoint in record?.endpoints ?? [] { backends.ports[endpoint.address] = endpoint.edgePorts }
             return backends
