@@ -306,6 +306,9 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
     /// When the faults of the `fault.*` labels end.
     package var faultExpiry: Timestamp? { get { fields.faultExpiry } _modify { yield &fields.faultExpiry } }
     package var canary: CanaryProgress? { get { fields.canary } _modify { yield &fields.canary } }
+    package var pendingRelease: PendingRelease? {
+        get { fields.pendingRelease } _modify { yield &fields.pendingRelease }
+    }
     /// A `RevisionLog`. It stays packed, because most readers of a service do not need it.
     package var revisionLog: PackedValue? { get { fields.revisionLog } _modify { yield &fields.revisionLog } }
     /// The `RunLog` of a scheduled job, which also stays packed.
@@ -401,6 +404,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
         var volumeSharing: VolumeSharing?
         var protectionSources: ProtectionSources?
         var previousProtectionSources: ProtectionSources?
+        var pendingRelease: PendingRelease?
 
         enum CodingKeys: String, CodingKey {
             case id = "ID", version = "Version", createdAt = "CreatedAt", updatedAt = "UpdatedAt", spec = "Spec",
@@ -414,7 +418,7 @@ package struct Service: Sendable, Codable, Equatable, SwarmObject, CustomReflect
                 secretGeneration = "SecretGeneration", isRotationUpdate = "RotationUpdate",
                 ingressFirstNetworks = "IngressFirstNetworks", imposedRules = "ImposedRules",
                 volumeSharing = "VolumeSharing", protectionSources = "ProtectionSources",
-                previousProtectionSources = "PreviousProtectionSources"
+                previousProtectionSources = "PreviousProtectionSources", pendingRelease = "PendingRelease"
         }
     }
 

@@ -10,7 +10,7 @@ extension Workspace {
     /// Advances or aborts the service's canary, and returns the service whose tasks fill the slots.
     mutating func advanceCanary(_ service: Service) -> Service {
         var service: Service = service
-        if service.stableSpec != nil {
+        if service.stableSpec != nil, service.pendingRelease == nil {
             runStep(&service)
             draft.put(.service(service))
         }

@@ -58,6 +58,7 @@ extension Workspace {
         var service = stored
         PolicySet(store).imposeRules(on: &service)
         if service.spec.isOneOff { followParent(&service) }
+        if service.spec.isReleaseJob { followDeadline(&service) }
         if service.spec.isOneOff || service.imposedRules != stored.imposedRules { draft.put(.service(service)) }
         begin(service)
         awaitsOtherService = service.spec.isOneOff
@@ -77,6 +78,7 @@ extension Workspace {
                 }
             }
             guard service.runLog == nil else { return work.reconcileRuns(of: dated) }
+            guard !service.spec.isReleaseJob else { return work.reconcileReleaseJob(dated) }
             if service.spec.isJob { work.reconcileJob(dated) } else { work.reconcileService(dated) }
             work.cutHistory(of: dated)
             if service.spec.isOneOff { work.removeIfExpired(dated) }
@@ -89,6 +91,7 @@ extension Workspace {
     }
 
     mutating func reconcileService(_ stored: Service) {
+        guard followRelease(of: stored) else { return }
         reviewMoves(of: stored)
         releasePorts(of: stored)
         advanceReplacements(of: advanceCanary(store.services[stored.id] ?? stored), allowsHandover: false)

@@ -39,7 +39,7 @@ package struct ServiceSurvey {
     package let slots: [SlotHistory]
     /// The canary tasks that are meant to run, oldest first.
     package let canaries: [SwarmTask]
-    /// Nil during a canary's steps.
+    /// Nil during a release command, and during a canary's steps.
     package private(set) var update: Update?
     /// When the update or the canary fails unless it makes progress; nil if it has no deadline.
     package private(set) var deadline: Timestamp?
@@ -54,6 +54,7 @@ package struct ServiceSurvey {
             if spec.isJob { slot.tasks.removeAll { $0.jobIteration != service.jobStatus?.jobIteration } }
             return slot.tasks.isEmpty ? nil : SlotHistory(tasks: slot.tasks, isFinished: Self.isFinished(slot, spec))
         }
+        guard service.pendingRelease == nil else { return }
         if service.stableSpec != nil, let canary = service.canary {
             deadline = work.canaryExpiry(for: canaries, of: service, since: canary.enteredAt)?.time
         } else if let status = service.updateStatus, status.isInProgress || status.isPaused, !spec.isJob {

@@ -35,6 +35,7 @@ extension Service {
         let old: Service = self
         // The failed version is nothing to go back to.
         (spec, previousSpec, canary) = (previous, nil, nil)
+        pendingRelease = nil
         // The previous spec runs the same tasks, so the policy that differs is not what has failed.
         if previous.hasSameTasks(as: old.spec) { spec.labels = old.spec.labels }
         spec.keepAutoscaledCount(of: old.spec)
@@ -69,13 +70,19 @@ extension Service {
         return service
     }
 
-    /// The service whose tasks fill the slots: the stable version during a canary's steps.
+    /// The service whose tasks fill the slots: the stable version during a release command or a canary's steps.
     var forSlots: Service {
         guard let stable = stableSpec else { return self }
         var service: Service = withVersion(
             stable.taskTemplate, labels: stable.labels, registryAuth: previousRegistryAuth ?? registryAuth)
         service.spec = service.spec.withEdgePorts(in: stable.labels)
         service.spec.takeTargets(of: stable.endpointSpec)
+        if pendingRelease != nil {
+            // The count that came with the new version must not stop an old task either.
+            var counted: ServiceSpec = stable
+            counted.keepAutoscaledCount(of: spec)
+            service.spec.mode = counted.mode
+        }
         return service
     }
 }

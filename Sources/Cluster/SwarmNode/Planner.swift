@@ -38,6 +38,7 @@ package enum Planner {
         var generator = SeededGenerator(seed: seed)
         DateRepair.run(in: &draft, at: now)
         let revisit = Reconciler.reconcile(&draft, at: now, using: &generator)
+        ReleaseStart.run(in: &draft, at: now, using: &generator)
         Allocator.allocate(&draft, at: now, facts: facts)
         Scheduler.schedule(&draft, at: now, loads: loads, preemptor: PreemptionStops(at: now)) {
             PolicySet(store).policy(of: $0).weight

@@ -171,7 +171,7 @@ import Testing
         #expect(values.map { Mirror(reflecting: $0).children.count } == [8, 9, 28, 5, 9, 10])
         let harmless: Set<Substring> = [
             "allow", "autoscale", "canary", "do", "drain", "fault", "lb", "publish", "ready", "restart", "update",
-            "cron", "export", "failover", "peer", "health", "persist",
+            "cron", "export", "failover", "peer", "health", "persist", "release",
             "placement", "rebalance", "reschedule", "backup", "volume", "primary", "fence", "disruption",
         ]
         let others = ServiceOptionTable.rows.map(\.key).filter { !harmless.contains($0.prefix { $0 != "." }) }

@@ -16,6 +16,11 @@ enum OptionApplicability {
                 "\(ServiceOptionTable.prefix)disruption.max cannot be used: only the tasks of a replicated or a global "
                     + "service have planned stops. Remove the label")
         }
+        if spec.hasReleaseCommand, spec.isJob || spec.isExternal || spec.isSidecar {
+            problems.append(
+                "\(ServiceSpec.releaseCommandLabel) cannot be used: jobs, sidecars and external services have no "
+                    + "release step. Move the label to a replicated or a global service")
+        }
         problems += AutoscaleRules.problems(of: spec)
         problems += PortAddress.problems(of: spec)
         problems += PersistOption.problems(of: spec)

@@ -87,7 +87,7 @@ package struct ServiceOptionTable: Sendable {
 
     package let action = ServiceOption<ServiceAction?>(
         "do", .optional(.choice()), default: nil, scope: .policy,
-        help: "Advance a canary by one step or all steps, or retry a job's failed run. This label is not stored")
+        help: "Advance a canary, retry a job's failed run, or skip the release command. This label is not stored")
 
     package let lbPolicy = ServiceOption<BalancingAlgorithm>(
         "lb.policy", .choice(), default: .roundRobin, scope: .policy,

@@ -66,4 +66,5 @@ package enum ServiceAction: String, Sendable, CaseIterable {
     case promote
     case promoteAll = "promote-all"
     case retry
+    case skipRelease = "skip-release"
 }

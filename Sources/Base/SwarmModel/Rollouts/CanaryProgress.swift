@@ -29,8 +29,8 @@ package struct CanaryProgress: Sendable, Equatable, Codable {
 }
 
 extension Service {
-    /// The version that serves beside a canary; nil without one, and after its promotion.
-    package var stableSpec: ServiceSpec? { canary?.isPromoted == false ? previousSpec : nil }
+    /// The version that serves until a release command has succeeded, or until a canary is promoted; otherwise nil.
+    package var stableSpec: ServiceSpec? { canary?.isPromoted == false || pendingRelease != nil ? previousSpec : nil }
     /// The settings of the update or rollback that is under way.
     package var rolloutConfig: UpdateConfig {
         var config: UpdateConfig = updateStatus?.isRollback == true ? spec.rollback : spec.update

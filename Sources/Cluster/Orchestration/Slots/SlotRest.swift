@@ -15,7 +15,7 @@ extension Workspace {
         let awake: AwakeSlots = awakeSlots(of: service)
         let (spec, options): (ServiceSpec, ServiceOptions) = (service.spec, service.spec.options)
         let isReadWhole: Bool =
-            service.canary != nil || options.hasPrimaryProbe || options.rebalance
+            service.canary != nil || service.pendingRelease != nil || options.hasPrimaryProbe || options.rebalance
             || service.placementState?.isRebalanceRequested == true
         var watchesNodes: Bool =
             isReadWhole || spec.isGlobal || spec.isSidecar || options.backupTarget != nil

@@ -63,6 +63,7 @@ struct FeatureWorkload: Workload {
         for service in drawnServices(in: after) where !service.spec.isOneOff {
             try ProtectionCheck.checkKept(from: before.services[service.id]?.spec ?? service.spec, to: service.spec)
             try SlotCheck.check(service, in: after)
+            try ReleaseCheck.check(service, from: before, to: after)
         }
         try sidecars.checkPlan(from: before, to: after, at: time, in: world)
     }
@@ -72,6 +73,7 @@ struct FeatureWorkload: Workload {
         changeReadiness(in: &world)
         if let removal = FeatureVerb.quotaRemoval(in: world.checker.truth) { try world.ask(leader, .other, removal) }
         for guest in world.checker.truth.services.sorted where GuestWriter.isGuest(guest) {
+            guard !GuestWriter.isAwaited(guest, in: world.checker.truth) else { continue }
             try world.ask(leader, .other, .removeService(id: guest.id))
         }
         try VolumeWorkload.giveUpRemovedNodes(in: &world, through: leader)
@@ -79,6 +81,10 @@ struct FeatureWorkload: Workload {
             guard let service = world.checker.truth.services.named(drawn.name) else { continue }
             try VolumeWorkload.endSchedule(of: service, in: &world, through: leader)
             guard RolloutCheck.awaitsUser(service) else { continue }
+            if service.updateStatus?.awaitsReleaseRetry == true, service.quarantine == nil {
+                try world.ask(leader, .other, Self.start(withoutCommand: service))
+                continue
+            }
             let awaitsPromotion: Bool = service.updateStatus?.awaitsPromotion == true
             let verb: FeatureVerb = service.runLog != nil ? .remove : awaitsPromotion ? .promote : .release
             try apply(verb, to: service, drawn, in: &world, through: leader)
@@ -89,6 +95,13 @@ struct FeatureWorkload: Workload {
         if let guest = store.services.sorted.first(where: GuestWriter.isGuest) { return "\(guest.spec.name) is left" }
         return drawnServices(in: store).compactMap { RolloutCheck.unsettled($0, in: store) }.first
             ?? sidecars.unsettled(store)
+    }
+
+    /// A placement rule may leave the command no node, so another attempt need not succeed.
+    private static func start(withoutCommand service: Service) -> ControlRequest {
+        var spec: ServiceSpec = service.spec
+        spec.skipReleaseCommand()
+        return .updateService(id: service.id, version: service.version.index, spec, ServiceUpdateOptions())
     }
 
     private func drawnServices(in store: ObjectStore) -> [Service] {

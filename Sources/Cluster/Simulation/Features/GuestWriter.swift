@@ -9,6 +9,11 @@ enum GuestWriter {
 
     static func isGuest(_ service: Service) -> Bool { service.spec.isOneOff || service.spec.name == name }
 
+    /// Whether it is a release job that its service waits for. The leader must end that without a user's help.
+    static func isAwaited(_ job: Service, in store: ObjectStore) -> Bool {
+        store.parent(of: job.spec)?.pendingRelease?.jobID == job.id
+    }
+
     /// What `service run` sends.
     static func oneOff(of service: Service, in world: World) throws(SwarmError) -> ControlRequest {
         let id: ObjectID = String(world.steps, radix: 36)

@@ -40,6 +40,7 @@ package struct OptionGenerator: Sendable {
         "volume.max-age": .init("1h", needs: ["volume.on-loss=restore", "fence.after"] + backups),
         "update.deadline": .init("4s", "15s"),
         "update.require-listening": .init("false"),
+        "release.command": .init("migrate"),
         "canary.steps": .init("25%:500ms,50%:1s", "10%:3s", "0%:manual", "50%:manual,100%:1s"),
         "do": .init("promote", "promote-all"),
         "lb.policy": .init("source-hash", "prefer-local"),

@@ -54,7 +54,7 @@ struct SimulatedApplication {
             world.becomeHealthy(id, on: node)
         }
         guard behavior == .crashing || world.nodes[node].containers[id]?.assigned?.jobIteration != nil else { return }
-        let isOneOff: Bool = world.nodes[node].containers[id]?.assigned?.options.runOf != nil
+        let isOneOff: Bool = world.nodes[node].containers[id]?.assigned?.awaitsClient == true
         let delay: Int64 = world.milliseconds(isOneOff ? 2000...5000 : 100...1500)
         world.schedule(.finish(node: node, container: id, code: behavior == .crashing ? 1 : 0), after: delay)
     }

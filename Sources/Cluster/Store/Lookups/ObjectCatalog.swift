@@ -5,12 +5,14 @@ package import SwarmModel
 package enum ServiceTrait: Sendable, Hashable {
     /// The empty name stands for the services outside stacks.
     case stack(String)
-    /// New tasks get this secret or config. During a canary, that includes the stable version's.
+    /// New tasks get this secret or config. That includes those of its stable version.
     case file(ObjectID)
     /// See ``port(_:)``.
     case portBlock(UInt32)
     case affinityRules
     case jobOrPriority
+    /// Its release command is due, or has failed before its first task.
+    case releaseWithoutJob
     /// It may need more than ``SwarmUsage`` counts for it, or a volume for each slot.
     case irregularSize
 
@@ -32,6 +34,7 @@ package enum ServiceTrait: Sendable, Hashable {
             traits.insert(.affinityRules)
         }
         if spec.isJob || spec.labels?[TaskPriority.label] != nil { traits.insert(.jobOrPriority) }
+        if let release = service.pendingRelease, release.jobID == nil { traits.insert(.releaseWithoutJob) }
         let mounts: [Mount] = spec.taskTemplate.containerSpec?.mounts ?? []
         if spec.isJob || spec.isSidecar || spec.options.autoscaleMax != nil
             || spec.replicas > SwarmLimit.replicas.maximum

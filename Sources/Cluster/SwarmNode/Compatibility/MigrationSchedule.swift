@@ -23,7 +23,7 @@ struct MigrationSchedule: Sendable {
 
     private static func usesNewestLevel(_ object: StoreObject, _ store: ObjectStore) -> Bool {
         switch object {
-        case .service(let service): service.volumeSharing != nil
+        case .service(let service): service.volumeSharing != nil || service.spec.hasReleaseCommand
         case .config(let config): config.spec.templating == .archive
         case .secret(let secret): secret.spec.templating == .archive
         case .resource(let resource):

@@ -32,10 +32,10 @@ struct StoreMigration {
         return draft.actions + [try? store.recording(use)].compactMap(\.self)
     }
 
-    /// Whether a node of release 0.5 would start a task without its data, or reject one for its files.
+    /// Whether a node of release 0.5 would start a task without its data or its release command, or reject its files.
     private static func needsNewestLevel(_ store: ObjectStore) -> Bool {
         store.volumes.folders.count > 0 || store.volumes.all.contains { $0.slot != nil }
-            || store.services.count { $0.volumeSharing != nil } > 0
+            || store.services.count { $0.volumeSharing != nil || $0.spec.hasReleaseCommand } > 0
             || store.configs.count { $0.spec.templating == .archive } > 0
             || store.secrets.count { $0.spec.templating == .archive } > 0
     }

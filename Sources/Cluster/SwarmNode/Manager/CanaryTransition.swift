@@ -15,7 +15,7 @@ struct CanaryTransition {
         (service.spec, service.registryAuth) = (spec, registryAuth)
         let keepsVersion: Bool = Self.haveSameContainers(old.spec, spec) && old.spec.hasSameNetworks(as: spec)
         if action != nil {
-            guard old.stableSpec != nil else { throw Self.nothingToPromote(spec.name) }
+            guard old.canary != nil, old.stableSpec != nil else { throw Self.nothingToPromote(spec.name) }
             guard keepsVersion else {
                 throw SwarmError(
                     .invalidArgument,

@@ -74,6 +74,7 @@ struct ChangeAuthorPacker: Sendable {
         switch request {
         case .updateService(_, _, _, let options) where options.rollback || options.revision != nil: "service.rollback"
         case .updateService(_, _, let spec, _) where spec.options.action == .retry: "service.retry"
+        case .updateService(_, _, let spec, _) where spec.options.action == .skipRelease: nil
         case .updateService(_, _, let spec, _) where spec.labels?[ServiceAction.label] != nil: "service.promote"
         default: nil
         }

@@ -15,7 +15,10 @@ extension RequestHandler {
         try spec.validate()
         try spec.checkListLimits(replacing: store.parent(of: spec)?.spec)
         try OptionValidation.check(spec, stored: [])
-        guard spec.takeAction(stored: nil) == nil else { throw CanaryTransition.nothingToPromote(spec.name) }
+        let action: ServiceAction? = spec.takeAction(stored: nil)
+        guard action == nil || action == .skipRelease else { throw CanaryTransition.nothingToPromote(spec.name) }
+        let release = ReleaseTransition(old: nil, store: store, time: time)
+        try release.check(spec)
         try TaskTemplate.check(spec)
         try checkReferences(of: spec, excluding: nil)
         guard store.services.named(spec.name) == nil else {
@@ -27,6 +30,7 @@ extension RequestHandler {
         service.endpoint = Endpoint()
         service.registryAuth = LoginScope.bind(auth, to: spec)
         service.chooseInterfaceOrder(after: nil)
+        release.apply(to: &service, isSkipped: action == .skipRelease)
         service.recordChange(after: nil, by: principal.author, at: time, sources: principal.protectionSources)
         if spec.mode.replicatedJob != nil || spec.mode.globalJob != nil {
             service.jobStatus = JobStatus(jobIteration: ObjectVersion(index: 0), lastExecution: time)
@@ -80,8 +84,11 @@ extension RequestHandler {
         try checkReferences(of: spec, excluding: id)
         keepSpelling(of: service.spec, in: &spec)
         if let revision = options.revision { return rollBack(service, to: spec, auth, revision: revision) }
+        let release = ReleaseTransition(old: service, store: store, time: time)
+        try release.check(spec)
         var updated = try CanaryTransition(old: service, store: store, time: time)
-            .service(with: spec, registryAuth: auth, action: action == .retry ? nil : action)
+            .service(with: spec, registryAuth: auth, action: action == .retry || action == .skipRelease ? nil : action)
+        release.apply(to: &updated, isSkipped: action == .skipRelease)
         updated.chooseInterfaceOrder(after: service.spec)
         if let previous = updated.previousSpec, !previous.hasSameTasks(as: updated.spec) {
             updated.previousSpec = StandingPolicy.keepingProtections(of: updated.spec, in: previous)
@@ -112,6 +119,7 @@ extension RequestHandler {
         // No updater would ever end a job's.
         service.updateStatus =
             spec.isJob ? nil : UpdateStatus(state: "rollback_started", startedAt: time, message: message)
+        ReleaseTransition(old: old, store: store, time: time).apply(to: &service, isSkipped: true)
         service.recordChange(after: old, by: principal.author, at: time, isRollback: true, revision: revision)
         return Outcome(actions: [.update(.service(service))], response: .done)
     }

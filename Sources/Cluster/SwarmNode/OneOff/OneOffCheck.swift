@@ -10,7 +10,10 @@ struct OneOffCheck {
         let (spec, old): (ServiceSpec, ServiceSpec?) = (service.spec, store.services[service.id]?.spec)
         guard spec != old || old?.isJob == true else { return }
         guard let name = spec.labels?[ServiceSpec.runOfLabel] ?? old?.labels?[ServiceSpec.runOfLabel] else {
-            guard spec.keepsStartingTasks || spec.isJob, let run = runWriting(to: Self.guarded(spec), of: spec.name)
+            // A release command may write beside tasks that ran already, and a held version has none.
+            let beginsToRun: Bool = service.fillsSlots && store.services[service.id]?.fillsSlots != true
+            guard spec.keepsStartingTasks || spec.isJob,
+                let run = runWriting(to: Self.guarded(spec), of: spec.name, withReleases: beginsToRun)
             else { return }
             throw SwarmError(
                 .failedPrecondition,
@@ -49,11 +52,28 @@ struct OneOffCheck {
         return runWriting(to: guarded, of: parent.spec.name).map { "the one-off command \($0)" }
     }
 
+    /// The same for a release command, which runs beside the stable version as a task of the new one would.
+    func writer(beforeReleaseOf parent: Service, beside storage: [WritableStorage]) -> String? {
+        let mayShare: Bool =
+            parent.spec.startsFirst && !parent.spec.hasSingleWriter
+            && DatabaseHandover(to: parent, in: store).place == nil
+        guard let stable = parent.stableSpec, !mayShare || stable.hasSingleWriter else {
+            let guarded: [WritableStorage] = Self.overlapping(Self.guarded(parent.spec), storage)
+            let run: String? = runWriting(to: guarded, of: parent.spec.name, withReleases: false)
+            return run.map { "the one-off command \($0)" }
+        }
+        var running: Service = parent
+        running.spec = stable
+        return writer(of: running, beside: storage)
+    }
+
     /// The nodes' own gate covers a command that has been removed and is still stopping.
-    private func runWriting(to storage: [WritableStorage], of name: String) -> String? {
+    private func runWriting(to storage: [WritableStorage], of name: String, withReleases: Bool = true) -> String? {
         guard !storage.isEmpty else { return nil }
         return store.services.sorted.first { run in
-            guard run.spec.labels?[ServiceSpec.runOfLabel] == name else { return false }
+            guard run.spec.labels?[ServiceSpec.runOfLabel] == name, withReleases || !run.spec.isReleaseJob else {
+                return false
+            }
             let tasks: [SwarmTask] = store.tasks(ofService: run.id)
             return (tasks.isEmpty || tasks.contains { !$0.status.state.isTerminal })
                 && !Self.overlapping(storage, run.spec.writableStorage).isEmpty
@@ -71,4 +91,9 @@ struct OneOffCheck {
         )
         return own.filter { targets.contains($0.target) || index.overlaps($0) }
     }
+}
+
+extension Service {
+    /// Whether the version that fills its slots has any.
+    fileprivate var fillsSlots: Bool { (pendingRelease == nil ? spec : stableSpec)?.keepsStartingTasks == true }
 }

@@ -14,6 +14,35 @@ package struct OneOffJob {
     /// `id` makes the name unique.
     package init(_ command: OneOffCommand, of service: Service, id: ObjectID, in store: ObjectStore) throws(SwarmError)
     {
+        try self.init(command, of: service, id: id, in: store) {
+            OneOffCheck(store: store).writer(of: service, beside: [$0])
+        }
+    }
+
+    /// The job of the service's release command, which takes the place of the image's entry point too.
+    init(releaseOf service: Service, id: ObjectID, in store: ObjectStore) throws(SwarmError) {
+        let text: String? = service.spec.options.releaseCommand
+        var command = OneOffCommand(text.map(Self.arguments) ?? [])
+        command.entrypoint = ""
+        try self.init(command, of: service, id: id, in: store) {
+            OneOffCheck(store: store).writer(beforeReleaseOf: service, beside: [$0])
+        }
+        spec.name = "\(service.spec.name.prefix(48))-release-\(id.prefix(6))"
+        spec.labels?[ServiceSpec.releaseCommandLabel] = text
+    }
+
+    /// A path with plain words needs no shell, which many images lack.
+    private static func arguments(_ text: String) -> [String] {
+        let isPlain: Bool =
+            text.hasPrefix("/") && text.allSatisfy { $0.isLetter || $0.isNumber || " /._-:=,@+".contains($0) }
+        return isPlain ? text.split(separator: " ").map(String.init) : ["/bin/sh", "-c", text]
+    }
+
+    /// `writer` names what keeps the command from writing to a storage.
+    private init(
+        _ command: OneOffCommand, of service: Service, id: ObjectID, in store: ObjectStore,
+        writer: (WritableStorage) -> String?
+    ) throws(SwarmError) {
         let name: String = service.spec.name
         guard !service.spec.isExternal else {
             throw SwarmError(.invalidArgument, "cannot run a command of service \(name): it has no image")
@@ -41,7 +70,7 @@ package struct OneOffJob {
         let model: SwarmTask = Self.model(of: service, id: id, in: store)
         let template = TaskTemplate(model, hostname: store.nodes[model.nodeID ?? ""]?.displayName ?? "")
         spec.taskTemplate.containerSpec = try Self.container(command, model.spec.containerSpec, template)
-        try mountStorage(of: service, like: model, in: store)
+        try mountStorage(of: service, like: model, in: store, writer: writer)
         if let sidecar = store.sidecars(of: service).first {
             warnings.append(
                 "the command runs without the sidecar \(sidecar.spec.name). If it needs that, use `service exec`")
@@ -84,9 +113,9 @@ package struct OneOffJob {
     }
 
     /// Sends the job to the data, and takes the write access from what has another writer.
-    private mutating func mountStorage(of service: Service, like model: SwarmTask, in store: ObjectStore)
-        throws(SwarmError)
-    {
+    private mutating func mountStorage(
+        of service: Service, like model: SwarmTask, in store: ObjectStore, writer: (WritableStorage) -> String?
+    ) throws(SwarmError) {
         let mounts: [Mount] = spec.taskTemplate.containerSpec?.mounts ?? []
         guard mounts.contains(where: \.outlivesTask) else { return }
         let records: [TrackedVolume] = store.trackedVolumes(of: service, slot: model.slot ?? 1).compactMap {
@@ -114,12 +143,10 @@ package struct OneOffJob {
                     + "constrain the service to its node")
         }
         for (index, mount) in mounts.enumerated() {
-            guard let storage = WritableStorage(mount),
-                let writer = OneOffCheck(store: store).writer(of: service, beside: [storage])
-            else { continue }
+            guard let storage = WritableStorage(mount), let other = writer(storage) else { continue }
             spec.taskTemplate.containerSpec?.mounts?[index].readOnly = true
             warnings.append(
-                "\(storage.target) is read-only, because \(writer) writes to it. To write there, use `service exec`, "
+                "\(storage.target) is read-only, because \(other) writes to it. To write there, use `service exec`, "
                     + "or stop that writer first")
         }
     }

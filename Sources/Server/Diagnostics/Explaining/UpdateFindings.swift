@@ -17,6 +17,7 @@ struct UpdateFindings {
 
     var findings: [ExplainFinding] {
         guard let status = service.updateStatus else { return [] }
+        if let release = ReleaseFindings(service: service, context: context).finding { return [release] }
         if service.stableSpec != nil, let progress = service.canary { return [canary(progress)] }
         guard let update = survey.update else { return status.isInProgress ? [] : [ended(status)] }
         var findings = status.isPaused ? [paused(status)] : holds(update, status)

@@ -69,6 +69,7 @@ package struct ServiceJudge: Sendable {
     }
 
     private static func verdict(ofIdle service: Service, _ slots: SlotCensus) -> ServiceVerdict {
+        if let release = service.releaseVerdict { return release }
         guard slots.wanted > 0 else {
             return service.spec.isGlobal
                 ? ServiceVerdict(.down, .noSuitableNode, "no node has a task of it") : ServiceVerdict(.stopped)

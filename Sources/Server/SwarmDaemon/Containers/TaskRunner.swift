@@ -63,7 +63,7 @@ final class TaskRunner {
             }
         case .startContainer(let task, let id):
             if awaitsIdentity(task, id, driver, then: effect) { return }
-            if driver.machine?.agent.task(inContainer: id)?.options.runOf != nil {
+            if let own = driver.machine?.agent.task(inContainer: id), own.awaitsClient {
                 Task { [generation = driver.generation] in await startWithClient(task, id, of: generation) }
                 return
             }

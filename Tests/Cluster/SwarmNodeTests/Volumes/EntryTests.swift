@@ -98,7 +98,7 @@ import Testing
             "allow": 2, "autoscale": 13, "backup": 10, "canary": 1, "cron": 9, "disruption": 1, "do": 1, "drain": 3,
             "export": 1, "external": 1, "failover": 1, "fault": 3, "lb": 2, "peer": 1, "placement": 5, "primary": 4,
             "publish": 3, "ready": 7, "rebalance": 1, "reschedule": 1, "restart": 1, "sidecar": 1, "update": 2,
-            "volume": 5, "identity": 1,
+            "volume": 5, "identity": 1, "release": 1,
         ]
         let keys: [String] = ServiceOptionTable.rows.filter { !$0.replacesTasks }.map(\.key)
         #expect(Dictionary(grouping: keys) { $0.prefix { $0 != "." } }.mapValues(\.count) == reviewed)
