@@ -62,6 +62,7 @@ package struct DeploymentOrder: Sendable {
         var graph: StepGraph = StepGraph(rollout.steps)
         arrange(ports, plan, over: state, in: &graph)
         for route in RouteHandover.all(in: plan, over: state) { arrange(route, in: &graph) }
+        arrangeReleases(of: plan.touchedServices.compactMap { plan.services[$0] }, in: &graph)
         graph.alignPairs()
         rollout.rearrange(graph.steps)
         let gone: Set<String> = Set(removedFirst.map(\.name) + writes.values.map(\.name))
@@ -124,6 +125,21 @@ package struct DeploymentOrder: Sendable {
         // A host without a route loses its certificate too, so a taker that runs already goes first.
         if giving.action == .remove || taking.action == .update, graph.pair(taker, then: giver) { return }
         if !graph.pair(giver, then: taker) { graph.pair(taker, then: giver) }
+    }
+
+    /// A release command needs its dependencies to run, and the deployed services of its image need its success.
+    private func arrangeReleases(of specs: [ServiceSpec], in graph: inout StepGraph) {
+        for own in specs where own.hasReleaseCommand && own.options.action != .skipRelease {
+            guard let key = keys[own.name] else { continue }
+            for var need in graph.dependencies(of: key) where need.condition == .started {
+                need.condition = .healthy
+                graph.add(need, to: key)
+            }
+            let success = StackService.Dependency(service: key, condition: .released, restarts: false, isRequired: true)
+            for other in specs where changes[other.name]?.action != .create && other.hasSameImage(as: own) {
+                if let waiting = keys[other.name] { graph.add(success, to: waiting) }
+            }
+        }
     }
 
     /// The key of the step that changes or removes a service; nil if there is none.

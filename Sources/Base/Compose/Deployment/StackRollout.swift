@@ -218,6 +218,7 @@ package struct StackRollout: Sendable {
             // A job is not there to stay: having run is having started.
             case .created, .started, .healthy: seen.isRunning || seen.isCompleted
             case .completed: seen.isCompleted
+            case .released: ![.releaseCommandRunning, .releaseCommandFailed].contains(seen.updateReason)
             }
         }
     }
@@ -229,14 +230,7 @@ extension StackService {
 }
 
 extension StackService.Dependency.Condition {
-    package var words: String {
-        switch self {
-        case .created: "created"
-        case .started: "started"
-        case .healthy: "healthy"
-        case .completed: "completed"
-        }
-    }
+    package var words: String { rawValue }
 }
 
 extension StackRollout {
@@ -250,7 +244,7 @@ extension StackRollout {
         let secrets = (specs.secrets + state.secrets.map(\.spec)).filter { $0.labels?[StackLabel.versionOf] != nil }
         let configs = (specs.configs + state.configs.map(\.spec)).filter { $0.labels?[StackLabel.versionOf] != nil }
         let versions = Set(secrets.map { "secret \($0.name)" } + configs.map { "config \($0.name)" })
-        let ordered = specs.servicesInOrder
+        let ordered = specs.servicesInOrder.filter { plan.services[$0.spec.name] != nil }
         var later = Set(ordered.map(\.key))
         self.init(
             ordered.map { service in

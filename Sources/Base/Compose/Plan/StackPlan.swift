@@ -76,7 +76,7 @@ extension StackPlan {
     ///   - needs: what may not be pruned.
     package init(
         _ specs: StackSpecs, over state: StackState, prune: Prune = .nothing,
-        needs: StackNeeds = StackNeeds(services: [], tasks: [], revisions: [])
+        needs: StackNeeds = StackNeeds(services: [], tasks: [], revisions: []), jobs: AwaitedJobs = AwaitedJobs()
     ) {
         stack = specs.namespace
         changes = []
@@ -84,7 +84,7 @@ extension StackPlan {
         compare(.secret, specs.secrets, state.secrets.map(\.spec), name: \.name, labels: \.labels)
         let configs = state.configs.filter { $0.spec.labels?[StackLabel.revision] == nil }
         compare(.config, specs.configs, configs.map(\.spec), name: \.name, labels: \.labels)
-        compareServices(specs, state)
+        compareServices(specs, state, jobs)
         // In the order of `stack rm`: what uses goes before what is used.
         let ours: ([String: String]?) -> Bool = { $0?[StackLabel.namespace] == specs.namespace }
         let services = state.services.map(\.spec).filter { ours($0.labels) }
@@ -108,13 +108,16 @@ extension StackPlan {
         }
         leave(.config, others.map(\.name), [], all, needs.configNames)
         let networks = state.networks.map(\.spec).filter { ours($0.labels) }
-        leave(.network, networks.map(\.name), Set(specs.networks.map(\.name) + specs.externalNetworks), all, [])
+        let attached = state.services.filter { jobs.skipped.contains($0.spec.name) }.flatMap(\.spec.attachments)
+        let held = state.networks.filter { attached.map(\.target).contains($0.id) }.map(\.spec.name)
+        leave(.network, networks.map(\.name), Set(specs.networks.map(\.name) + specs.externalNetworks + held), all, [])
     }
 
-    private mutating func compareServices(_ specs: StackSpecs, _ state: StackState) {
+    private mutating func compareServices(_ specs: StackSpecs, _ state: StackState, _ jobs: AwaitedJobs) {
+        let unreleased = state.services.filter { $0.updateStatus?.awaitsReleaseRetry == true }.map(\.spec.name)
         let existing = Dictionary(state.services.map { ($0.spec.name, $0.spec) }) { first, _ in first }
         var restarting: Set<String> = []
-        for service in specs.servicesInOrder {
+        for service in specs.servicesInOrder where !jobs.skipped.contains(service.spec.name) {
             let name = service.spec.name
             guard let old = existing[name] else {
                 services[name] = service.spec
@@ -122,12 +125,13 @@ extension StackPlan {
                 continue
             }
             var new = service.spec.reconciled(with: old, networks: state.networks)
-            if service.dependencies.contains(where: { $0.restarts && restarting.contains($0.service) }) {
+            let followsRestart = service.dependencies.contains { $0.restarts && restarting.contains($0.service) }
+            if followsRestart || jobs.repeated.contains(name) {
                 new.taskTemplate.forceUpdate = (old.taskTemplate.forceUpdate ?? 0) &+ 1
             }
             services[name] = new
             let fields = old.differences(to: new, networks: state.networks)
-            guard !fields.isEmpty || service.protections.hasMoved else { continue }
+            guard !fields.isEmpty || service.protections.hasMoved || unreleased.contains(name) else { continue }
             let isReplaced =
                 !old.mode.isOfSameKind(as: new.mode)
                 || old.labels?[SidecarRules.label] != new.labels?[SidecarRules.label]

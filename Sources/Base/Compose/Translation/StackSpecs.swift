@@ -47,8 +47,8 @@ package struct StackService: Sendable, Equatable {
     package struct Dependency: Sendable, Hashable, Codable {
         package enum Condition: String, Sendable, Codable {
             case started, healthy, completed
-            /// What a partner needs of its sidecar. No file or revision has it.
-            case created
+            /// What a partner needs of its sidecar, and a worker of a release command. No file or revision has them.
+            case created, released
         }
         /// The file's name of the other service.
         package var service: String

@@ -86,7 +86,9 @@ struct StackIntent {
         _ specs: StackSpecs, _ snapshot: StackSnapshot, prune: StackPlan.Prune, origin: String
     ) -> StackIntent {
         let needs = StackNeeds(services: [], tasks: [], revisions: snapshot.revisions.map(\.revision))
-        let plan = StackPlan(specs, over: snapshot.state, prune: prune, needs: needs)
+        let restored = snapshot.revisions.last.flatMap { $0.origin.hasPrefix("rollback") ? $0.revision : nil }
+        let jobs = AwaitedJobs(of: specs, over: snapshot.state, isRollback: origin != "deploy", after: restored)
+        let plan = StackPlan(specs, over: snapshot.state, prune: prune, needs: needs, jobs: jobs)
         return StackIntent(specs: specs, snapshot: snapshot, plan: plan, origin: origin)
     }
 

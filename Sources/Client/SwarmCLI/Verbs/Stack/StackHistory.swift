@@ -112,6 +112,7 @@ extension StackVerbs {
         // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.
         intent.plan.changes.removeAll { $0.action == .remove && ($0.kind == .secret || $0.kind == .config) }
         intent.skipsCanaries = true
+        for name in intent.plan.touchedServices { intent.plan.services[name]?.skipReleaseCommand() }
         intent.source = record.source.map { SecretSpec(name: $0) }
         try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
         intent.logins = try await StackLogins.choose(for: intent, needs: nil, invocation)

@@ -1,0 +1,29 @@
+import SwarmModel
+
+/// What becomes of the jobs that services depend on, such as migrations, in a rollback and in the next deployment.
+package struct AwaitedJobs: Sendable {
+    /// These are neither changed nor awaited.
+    private(set) var skipped: Set<String> = []
+    /// These run again, although the rollback has left them as the files have them.
+    private(set) var repeated: Set<String> = []
+
+    package init() {}
+
+    /// `restored` is the stack's newest revision, if a rollback has made it.
+    package init(of specs: StackSpecs, over state: StackState, isRollback: Bool, after restored: Revision?) {
+        let needs = Dictionary(grouping: specs.services.flatMap(\.dependencies), by: \.service)
+        for job in specs.services where !job.spec.isScheduledJob {
+            guard needs[job.key]?.contains(where: { job.spec.isJob || $0.condition == .completed }) == true else {
+                continue
+            }
+            func differs(from others: [Service]?) -> Bool? {
+                guard let old = others?.first(where: { $0.spec.name == job.spec.name })?.spec else { return nil }
+                let new: ServiceSpec = job.spec.reconciled(with: old, networks: state.networks)
+                return !old.differences(to: new, networks: state.networks).isEmpty
+            }
+            let differences: [Bool?] = [differs(from: restored?.state.services), differs(from: state.services)]
+            if isRollback || differences == [false, true] { skipped.insert(job.spec.name) }
+            if !isRollback, differences == [true, false] { repeated.insert(job.spec.name) }
+        }
+    }
+}
