@@ -36,12 +36,8 @@ package struct OutcomeHistory: Sendable {
     /// How to go back after the deployment that followed the newest revision has failed. Nil if there is no revision.
     package func rollbackAdvice(for stack: String) -> String? {
         guard let newest else { return nil }
-        let plain: String = "`swarmctl stack rollback \(stack)` deploys revision \(newest) again"
-        switch self[newest] {
-        case .converged: return plain + ", the last one that converged."
-        case .failed, .incomplete: return plain + ", which failed too. " + lastGood(of: stack)
-        case .inProgress, .unknown: return plain + ", whose outcome is unknown. " + lastGood(of: stack)
-        }
+        guard self[newest] == .converged else { return lastGood(of: stack) }
+        return "`swarmctl stack rollback \(stack)` deploys revision \(newest) again, the last one that converged."
     }
 
     private func lastGood(of stack: String) -> String {

@@ -178,6 +178,8 @@ struct StackDeployment {
                 revision, origin: intent.origin, source: intent.source?.name, after: history, invocation)
         }
         account.revision = revision.number
+        // A failed rollback must not advise a return to the revision that the user wants to leave.
+        if intent.skipsCanaries { account.history = OutcomeHistory() }
         account.current = nil
     }
 

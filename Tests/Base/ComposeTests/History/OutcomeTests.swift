@@ -127,7 +127,7 @@ import Testing
             all.warning(aboutRollbackTo: 4, of: "st") == "Revision 4 of stack st failed when it was deployed: no. "
                 + good)
         #expect(all.warning(aboutRollbackTo: 3, of: "st") == nil)
-        #expect(all.rollbackAdvice(for: "st")?.hasSuffix("revision 4 again, which failed too. " + good) == true)
+        #expect(all.rollbackAdvice(for: "st") == good)
         #expect(history([("failed: no", nil)]).rollbackAdvice(for: "st")?.hasSuffix("known to have converged.") == true)
         #expect(history([]).rollbackAdvice(for: "st") == nil)
     }

@@ -25,7 +25,7 @@ is "the mark that a limited reader leaves on an admin's revision" null "$(label 
 # Nobody reads the history while revision 2 is the newest.
 ACTION=rollback as "$team" deploy typo-one
 eventually 60 "the update is rolled back" has_state rollback_completed
-refused 'revision 2 again, which failed too.*--to 1 past' as "$team" deploy typo-two --wait --timeout 60s
+refused 'last one that converged is revision 1.*--to 1 past' as "$team" deploy typo-two --wait --timeout 60s
 is "the outcome that a limited caller's wait has stored" failed "$(label 3 outcome | cut -d: -f1)"
 is "the outcomes" failed,failed,converged "$(outcomes)"
 is "the dashboard's outcomes" failed,failed,converged \
