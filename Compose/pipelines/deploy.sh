@@ -9,8 +9,8 @@
 #   DEPLOY_REGISTRY, DEPLOY_REGISTRY_USER, DEPLOY_REGISTRY_PASSWORD
 #                    a login for this run only, in place of those that the job has from `docker login`
 #   DEPLOY_REGISTRY_AUTH   false keeps logins out of the services, for nodes that have their own (true)
-# Exit status: 0 deployed; 1 failed, and the stack is unchanged or back at its last revision; 2 usage; 3 failed, and the
-# stack needs attention. A rollback also undoes changes that were made by hand since that revision.
+# Exit status: 0 deployed; 1 failed, and the stack is unchanged or back at the last revision that converged; 2 usage;
+# 3 failed, and the stack needs attention. A rollback also undoes changes that were made by hand since that revision.
 set -eu
 
 stop() { echo "deploy.sh: $2" >&2; exit "$1"; }
@@ -44,12 +44,22 @@ ctl() {
 }
 # Prints nothing for a stack without revisions, and fails if the manager cannot be asked.
 newest_revision() {
-  if ctl stack history --quiet "$stack" >"$work/history" 2>"$work/error"; then
-    head -n 1 "$work/history"
+  if ctl stack history --format '{{.Revision}} {{.Outcome}}' "$stack" >"$work/history" 2>"$work/error"; then
+    sed -n '1s/ .*//p' "$work/history"
   elif ! grep -q 'no stored revisions' "$work/error"; then
     cat "$work/error" >&2
     return 1
   fi
+}
+# Prints a line for each service that does not work, and for each update that has not completed.
+troubles() {
+  ctl stack services --format '{{.Name}} {{.Verdict}}' "$stack" >"$work/services" 2>/dev/null || return 1
+  [ -s "$work/services" ] || return 0
+  grep -Ev ' (healthy|running|completed|scheduled|stopped|external)$' "$work/services" || true
+  # shellcheck disable=SC2046  # names have no spaces
+  ctl service inspect --format '{{with .UpdateStatus}}{{$.Spec.Name}} {{.StartedAt}} {{.State}}{{end}}' \
+    $(cut -d ' ' -f 1 "$work/services") >"$work/updates" || return 1
+  grep -Ev '^$| completed$' "$work/updates" || true
 }
 
 if [ -n "$registry" ]; then
@@ -70,6 +80,7 @@ if $plan_only; then exit 0; fi
 
 echo "== Deploy"
 before=$(newest_revision) || stop 1 "the revisions of stack $stack could not be read. Nothing was changed."
+troubles >"$work/old-troubles" || true
 {
   status=0
   ctl stack deploy --build --prune --with-registry-auth="$auth" --wait --timeout "$timeout" "$@" "$stack" 2>&1 ||
@@ -82,11 +93,19 @@ after=$(newest_revision) || stop 3 "the deployment of stack $stack failed, and t
 if [ "$after" = "$before" ] && [ "$(cat "$work/status")" = 1 ] && grep -qx 'Nothing was changed.' "$work/log"; then
   stop 1 "the deployment of stack $stack was refused. Nothing was changed."
 fi
+# A part of the files may not have been applied, as after a failed image lookup. A rollback would only stop good tasks.
+if [ "$(cat "$work/status")" = 3 ] && troubles >"$work/troubles" && ! grep -qvxFf "$work/old-troubles" "$work/troubles"
+then
+  stop 3 "stack $stack is not as its files say, but the deployment broke no service. It was not rolled back."
+fi
 [ "$after" != "$before" ] || stop 3 "the deployment of stack $stack failed, and stored no revision to roll back."
 [ -n "$before" ] || stop 3 "the first deployment of stack $stack failed. It is left in place for 'swarmctl explain'."
-echo "== Roll back to revision $before"
+good=$(sed -n '2,$s/ converged$//p' "$work/history" | head -n 1)
+[ -n "$good" ] ||
+  stop 3 "the deployment of stack $stack failed, and no earlier revision is known to have worked. It is left in place."
+echo "== Roll back to revision $good"
 # A volume that only the failed revision mounts must not keep the stack on it. Its data stays on its node.
-ctl stack rollback --to "$before" --accept-data-loss --with-registry-auth="$auth" --wait --timeout "$timeout" \
+ctl stack rollback --to "$good" --accept-data-loss --with-registry-auth="$auth" --wait --timeout "$timeout" \
   "$stack" ||
-  stop 3 "the deployment of stack $stack failed, and so did the rollback to revision $before."
-stop 1 "the deployment of stack $stack failed, and was rolled back to revision $before."
+  stop 3 "the deployment of stack $stack failed, and so did the rollback to revision $good."
+stop 1 "the deployment of stack $stack failed, and was rolled back to revision $good."

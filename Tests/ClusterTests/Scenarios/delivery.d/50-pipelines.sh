@@ -42,6 +42,9 @@ eventually 20 "the first version is served" serves one
 write_source two '["false"]'
 pipeline --plan shop >/dev/null
 is "the revisions after a plan" 1 "$(ctl stack history -q shop)"
+# The newest revision has failed, so the script must go back further.
+refused 'partly deployed' as "$token" ctl stack deploy -q --build --wait -c "$files/my app/stack.yml" shop
+write_source three '["false"]'
 refused 'rolled back to revision 1' pipeline shop
 eventually 20 "the first version is served after the rollback" serves one
 refused 'Nothing was changed' pipeline other
