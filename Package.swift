@@ -132,7 +132,7 @@ let areas: KeyValuePairs<Area, [Module]> = [
         Module("Membership", .pure, ["SwarmCore"]),
         Module("Consensus", .pure, ["SwarmCore"], [deque]),
         Module("Store", .pure, ["SwarmModel", "GoTemplate"], [hashTrees]),
-        Module("Admission", .pure, ["Allocation", "LogDrivers"]),
+        Module("Admission", .pure, ["Allocation", "Jobs", "LogDrivers", "Scheduling"]),
         // Routes and certificates of the HTTPS edge. It uses API bodies, which the simulator must not import.
         Module("Edge", .pure, ["Admission", "APITypes"]),
         Module("Allocation", .pure, ["Store"]),

@@ -1,3 +1,4 @@
+import Admission
 import Consensus
 import Store
 import SwarmCore

@@ -1,3 +1,4 @@
+import Admission
 import Store
 import SwarmCore
 import SwarmModel

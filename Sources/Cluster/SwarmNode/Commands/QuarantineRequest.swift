@@ -1,3 +1,4 @@
+import Admission
 import Store
 package import SwarmCore
 import SwarmModel

@@ -1,3 +1,4 @@
+import Admission
 package import Store
 import SwarmCore
 package import SwarmModel

@@ -1,3 +1,4 @@
+import Admission
 package import Store
 package import SwarmCore
 package import SwarmModel

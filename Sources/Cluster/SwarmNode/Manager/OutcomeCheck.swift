@@ -32,7 +32,8 @@ enum OutcomeCheck: CaseIterable {
             try FileShareCheck(store: store, principal: principal).check(outcome.actions)
         case .networkPolicy:
             try NetworkPolicyCheck(store: store).check(outcome.actions)
-            outcome.warn(NetworkPolicyCheck(store: store).warnings(for: request))
+            guard case .updateService(let id, _, _, _) = request else { return }
+            outcome.warn(NetworkPolicyCheck(store: store).warnings(aboutUpdating: id))
         case .placement:
             do throws(SwarmError) {
                 outcome.warn(try PlacementCheck(store: store, principal: principal).check(outcome.actions))

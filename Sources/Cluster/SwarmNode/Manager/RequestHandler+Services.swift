@@ -1,3 +1,4 @@
+import Admission
 import Allocation
 import Dispatching
 import Jobs

@@ -1,3 +1,4 @@
+import Admission
 import Orchestration
 import Store
 import SwarmCore

@@ -1,3 +1,4 @@
+import Admission
 import Dispatching
 package import Store
 package import SwarmCore

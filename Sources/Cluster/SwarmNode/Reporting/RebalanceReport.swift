@@ -1,3 +1,4 @@
+import Admission
 package import Reports
 import Scheduling
 package import Store
@@ -29,15 +30,7 @@ extension RebalanceReport {
         planned = rebalancer.propose(for: service, in: store, limit: Self.maximumMoves, .preview).moves.map {
             Move(task: "\(service.spec.name).\($0.slot)", from: name($0.source), to: name($0.target), state: "planned")
         }
-        if !planned.isEmpty, let warning = Self.volumeWarning(for: service.spec) { warnings = [warning] }
-    }
-
-    /// Nil unless the tasks write to each node's copy of a bind mount or a local volume. Other storage prevents moves.
-    static func volumeWarning(for spec: ServiceSpec) -> String? {
-        spec.writableStorage.first { $0.isLocal && $0.access == .shared }.map {
-            "service \(spec.name) writes to \($0.target), which stays behind when a task moves to another node. "
-                + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
-        }
+        if !planned.isEmpty, let warning = PlacementCheck.volumeWarning(for: service.spec) { warnings = [warning] }
     }
 }
 

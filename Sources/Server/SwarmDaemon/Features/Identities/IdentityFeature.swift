@@ -1,3 +1,4 @@
+import Admission
 import Diagnostics
 import EngineHTTP
 import LibCrypto

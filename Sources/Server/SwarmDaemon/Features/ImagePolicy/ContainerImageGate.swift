@@ -1,3 +1,4 @@
+import Admission
 import Ports
 import RegistryClient
 import Store

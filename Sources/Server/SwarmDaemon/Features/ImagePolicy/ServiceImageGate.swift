@@ -1,3 +1,4 @@
+import Admission
 import RegistryClient
 import Store
 import SwarmCore

@@ -1,19 +1,20 @@
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Refuses an allow list or a quarantine where the nodes could not enforce it.
-struct NetworkPolicyCheck {
+package struct NetworkPolicyCheck {
     let store: ObjectStore
 
+    package init(store: ObjectStore) { self.store = store }
+
     /// Checks the services that a request writes, which covers rollbacks too.
-    func check(_ actions: [StoreAction]) throws(SwarmError) {
+    package func check(_ actions: [StoreAction]) throws(SwarmError) {
         for service in actions.compactMap(\.writtenService) { try check(service) }
     }
 
     /// Tells the caller of an update that it will not reach the quarantined tasks.
-    func warnings(for request: ControlRequest) -> [String] {
-        guard case .updateService(let id, _, _, _) = request else { return [] }
+    package func warnings(aboutUpdating id: ObjectID) -> [String] {
         var count = 0
         store.forEachTask(ofService: id) { if $0.quarantine != nil, !$0.status.state.isTerminal { count += 1 } }
         guard count > 0, let name = store.services[id]?.spec.name else { return [] }
@@ -35,17 +36,17 @@ struct NetworkPolicyCheck {
     }
 
     /// The label of the first list that the service has.
-    static func list(of spec: ServiceSpec) -> String? {
+    package static func list(of spec: ServiceSpec) -> String? {
         [AllowRule.label, EgressRule.label].first { spec.labels?[$0] != nil }
     }
 
     /// Why a service's traffic cannot be filtered; nil if it can.
-    func obstacle(in spec: ServiceSpec) -> String? {
+    package func obstacle(in spec: ServiceSpec) -> String? {
         guard !spec.isExternal else { return "its endpoints are outside the swarm" }
         return obstacle(on: spec.attachments.compactMap(\.target))
     }
 
-    func obstacle(of task: SwarmTask) -> String? {
+    package func obstacle(of task: SwarmTask) -> String? {
         let attached = (task.networksAttachments ?? []).map(\.network.id)
         return obstacle(on: (task.spec.networks ?? []).compactMap(\.target) + attached)
     }

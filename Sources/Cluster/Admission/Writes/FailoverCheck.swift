@@ -1,18 +1,18 @@
-import Store
+package import Store
 import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// Makes `failover` respect its callers' egress lists, and warns of the callers that it therefore leaves out.
-struct FailoverCheck {
+package struct FailoverCheck {
     private static let maximumNamed: Int = 5
 
     private let store: ObjectStore
     private let principal: Principal
 
-    init(store: ObjectStore, principal: Principal) { (self.store, self.principal) = (store, principal) }
+    package init(store: ObjectStore, principal: Principal) { (self.store, self.principal) = (store, principal) }
 
     /// Returns warnings. The policy's lists must have been imposed.
-    func apply(to service: inout Service) -> [String] {
+    package func apply(to service: inout Service) -> [String] {
         let (spec, old): (ServiceSpec, ServiceSpec?) = (service.spec, store.services[service.id]?.spec)
         let isNewFailover: Bool = !spec.options.failover.isEmpty && spec.options.failover != old?.options.failover
         let isNewCaller: Bool =
@@ -31,12 +31,12 @@ struct FailoverCheck {
     }
 
     /// The services whose failover does not check every caller. The newest feature level leaves none.
-    var unchecked: [Service] {
+    package var unchecked: [Service] {
         store.services.sorted.filter { !$0.spec.options.failover.isEmpty && $0.imposedRules?.checksCallers != true }
     }
 
     /// Names those of the ``unchecked`` services that take the caller past its lists.
-    func names(of unchecked: [Service], taking caller: Service) -> String? {
+    package func names(of unchecked: [Service], taking caller: Service) -> String? {
         let targets: [Service] = unchecked.filter {
             $0.id != caller.id && Self.escapes(caller, through: $0)
                 && !Self.networks(of: caller.spec).isDisjoint(with: Self.networks(of: $0.spec))

@@ -1,13 +1,14 @@
-import Admission
-import Store
+package import Store
 import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// Gives a service that is being stored its ``ImposedRules``, and warns where its egress is not what its spec suggests.
-struct EgressCheck {
+package struct EgressCheck {
     let store: ObjectStore
 
-    func apply(to service: inout Service) -> [String] {
+    package init(store: ObjectStore) { self.store = store }
+
+    package func apply(to service: inout Service) -> [String] {
         if store.services[service.id] == nil { service.editImposedRules { $0.closesMetadata = true } }
         PolicySet(store).imposeRules(on: &service)
         let (name, old): (String, Service?) = (service.spec.name, store.services[service.id])

@@ -6,11 +6,16 @@ package import SwarmModel
 ///
 /// Signatures and scanners are checked by the manager that received the request. It does so when this check fails with
 /// `failedPrecondition`, and then sends the request again with an approval.
-struct ImagePolicyCheck {
+package struct ImagePolicyCheck {
     let store: ObjectStore
     let caller: Principal
 
-    func check(_ actions: [StoreAction]) throws(SwarmError) {
+    package init(store: ObjectStore, caller: Principal) {
+        self.store = store
+        self.caller = caller
+    }
+
+    package func check(_ actions: [StoreAction]) throws(SwarmError) {
         for service in actions.compactMap(\.writtenService) { try check(service) }
     }
 

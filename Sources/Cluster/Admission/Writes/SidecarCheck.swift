@@ -1,15 +1,19 @@
-import Orchestration
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Checks a service against its partner or its sidecars. Either may be created first, so both get the same rules.
-struct SidecarCheck {
+package struct SidecarCheck {
     let store: ObjectStore
     let principal: Principal
 
+    package init(store: ObjectStore, principal: Principal) {
+        self.store = store
+        self.principal = principal
+    }
+
     /// Returns warnings.
-    func check(_ service: Service) throws(SwarmError) -> [String] {
+    package func check(_ service: Service) throws(SwarmError) -> [String] {
         let (spec, old): (ServiceSpec, Service?) = (service.spec, store.services[service.id])
         guard spec != old?.spec else { return [] }
         if let old { try checkUnchangedPartners(from: old, to: spec) }

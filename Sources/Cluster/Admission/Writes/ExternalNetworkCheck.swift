@@ -1,10 +1,10 @@
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Refuses outside addresses that the service's networks cannot lead to.
-enum ExternalNetworkCheck {
-    static func check(_ spec: ServiceSpec, in store: ObjectStore) throws(SwarmError) {
+package enum ExternalNetworkCheck {
+    package static func check(_ spec: ServiceSpec, in store: ObjectStore) throws(SwarmError) {
         let addresses: [IPv4Address] = spec.options.externalAddresses
         guard !addresses.isEmpty else { return }
         var networks: [Network] = []

@@ -1,9 +1,9 @@
-import Store
+package import Store
 import SwarmCore
-import SwarmModel
+package import SwarmModel
 
 /// A requested published port that another service already has.
-struct PortConflict {
+package struct PortConflict {
     private struct Key: Hashable {
         var number: UInt32
         var transport: String
@@ -20,7 +20,9 @@ struct PortConflict {
     private let service: Service
 
     /// Finds the first conflict.
-    static func first(among requested: [PortConfig], in store: ObjectStore, excluding id: ObjectID?) -> PortConflict? {
+    package static func first(among requested: [PortConfig], in store: ObjectStore, excluding id: ObjectID?)
+        -> PortConflict?
+    {
         var positions: [Key: Int] = [:]
         for (position, port) in requested.enumerated() {
             if let key = Key(port) { positions[key] = position }
@@ -41,7 +43,7 @@ struct PortConflict {
     }
 
     /// Docker's message.
-    func message(shown: (_ kind: String, _ name: String, _ labels: [String: String]?) -> String) -> String {
+    package func message(shown: (_ kind: String, _ name: String, _ labels: [String: String]?) -> String) -> String {
         let kind = port.isHostMode ? "a host-published port" : "an ingress port"
         let holder = shown("service", "'\(service.spec.name)' (\(service.id))", service.spec.labels)
         return "port '\(port.publishedPort ?? 0)' is already in use by \(holder) as \(kind)"

@@ -1,12 +1,14 @@
-import Store
-import SwarmCore
+package import Store
+package import SwarmCore
 import SwarmModel
 
 /// Rejects a client's change that would take an object or the swarm beyond a ``SwarmLimit``.
-struct LimitCheck {
+package struct LimitCheck {
     let store: ObjectStore
 
-    func check(_ action: StoreAction) throws(SwarmError) {
+    package init(store: ObjectStore) { self.store = store }
+
+    package func check(_ action: StoreAction) throws(SwarmError) {
         switch action {
         case .create(let object), .update(let object): try check(object)
         case .remove: return

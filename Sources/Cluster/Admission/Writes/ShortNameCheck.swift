@@ -12,7 +12,7 @@ package struct ShortNameCheck {
     package init(_ store: ObjectStore) { self.store = store }
 
     /// Returns warnings.
-    func apply(to service: inout Service) -> [String] {
+    package func apply(to service: inout Service) -> [String] {
         let (spec, old): (ServiceSpec, Service?) = (service.spec, store.services[service.id])
         var warnings: [String] = old == nil ? namesakeWarning(for: spec).map { [$0] } ?? [] : []
         guard spec.options.containerIdentity, !spec.isOneOff, let names = contestedNames(of: spec) else {
@@ -43,7 +43,7 @@ package struct ShortNameCheck {
     }
 
     /// Nil unless the service's certificates have a name that could be another's.
-    func contestedNames(inCertificatesOf service: Service) -> (short: String, full: String)? {
+    package func contestedNames(inCertificatesOf service: Service) -> (short: String, full: String)? {
         guard service.spec.options.containerIdentity, !service.spec.isOneOff, hasShortName(service) else { return nil }
         return contestedNames(of: service.spec)
     }
@@ -62,7 +62,7 @@ package struct ShortNameCheck {
     }
 
     /// `bearer` is the service that has `container.identity`. A sidecar follows its partner's option too.
-    func hasShortName(_ bearer: Service) -> Bool {
+    package func hasShortName(_ bearer: Service) -> Bool {
         bearer.imposedRules?.omitsShortName != true && bearer.spec.options.identityShortName
             && store.partner(of: bearer.spec)?.spec.options.identityShortName != false
     }

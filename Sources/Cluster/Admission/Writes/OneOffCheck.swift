@@ -1,12 +1,14 @@
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Keeps a one-off command within its service's stack, and keeps the two from writing to the same storage.
-struct OneOffCheck {
+package struct OneOffCheck {
     let store: ObjectStore
 
-    func check(_ service: Service) throws(SwarmError) {
+    package init(store: ObjectStore) { self.store = store }
+
+    package func check(_ service: Service) throws(SwarmError) {
         let (spec, old): (ServiceSpec, ServiceSpec?) = (service.spec, store.services[service.id]?.spec)
         guard spec != old || old?.isJob == true else { return }
         guard let name = spec.labels?[ServiceSpec.runOfLabel] ?? old?.labels?[ServiceSpec.runOfLabel] else {
@@ -44,7 +46,7 @@ struct OneOffCheck {
     }
 
     /// Names what keeps a command of the service from writing to some of this storage.
-    func writer(of parent: Service, beside storage: [WritableStorage]) -> String? {
+    package func writer(of parent: Service, beside storage: [WritableStorage]) -> String? {
         let guarded: [WritableStorage] = Self.overlapping(Self.guarded(parent.spec), storage)
         guard !guarded.isEmpty else { return nil }
         let isRunning: Bool = store.tasks(ofService: parent.id).contains { !$0.status.state.isTerminal }

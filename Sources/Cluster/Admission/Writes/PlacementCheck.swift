@@ -1,16 +1,20 @@
-import Reports
 import Scheduling
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Refuses placement labels that a service cannot have, or that contradict other services' labels.
-struct PlacementCheck {
+package struct PlacementCheck {
     let store: ObjectStore
     let principal: Principal
 
+    package init(store: ObjectStore, principal: Principal) {
+        self.store = store
+        self.principal = principal
+    }
+
     /// Checks the services that a request writes, which covers rollbacks too. Returns warnings.
-    func check(_ actions: [StoreAction]) throws(SwarmError) -> [String] {
+    package func check(_ actions: [StoreAction]) throws(SwarmError) -> [String] {
         var warnings: [String] = []
         for service in actions.compactMap(\.writtenService) { warnings += try check(service) }
         return warnings
@@ -26,7 +30,7 @@ struct PlacementCheck {
         if spec.options.rebalance, old?.options.rebalance != true {
             if let obstacle = RebalanceObstacle(of: service), [.sticky, .binpack, .storage].contains(obstacle) {
                 warnings.append("\(ServiceOptionTable.prefix)rebalance moves no task: \(obstacle.reason)")
-            } else if let warning = RebalanceReport.volumeWarning(for: spec) {
+            } else if let warning = Self.volumeWarning(for: spec) {
                 warnings.append(warning)
             }
         }
@@ -49,6 +53,14 @@ struct PlacementCheck {
             throw SwarmError(.invalidArgument, conflict.message(shown: shown))
         }
         return warnings
+    }
+
+    /// Nil unless the tasks write to each node's copy of a bind mount or a local volume. Other storage prevents moves.
+    package static func volumeWarning(for spec: ServiceSpec) -> String? {
+        spec.writableStorage.first { $0.isLocal && $0.access == .shared }.map {
+            "service \(spec.name) writes to \($0.target), which stays behind when a task moves to another node. "
+                + "To prevent moves, set \(ServiceOptionTable.prefix)placement.sticky=true"
+        }
     }
 
     private func shown(_ name: String) -> String {

@@ -1,9 +1,9 @@
-import SwarmCore
-import SwarmModel
+package import SwarmCore
+package import SwarmModel
 
 /// Refuses a value that cannot be a variable, before any task is replaced for it.
-enum SecretVariableCheck {
-    static func check(_ spec: ServiceSpec, secret find: (ObjectID) -> Secret?) throws(SwarmError) {
+package enum SecretVariableCheck {
+    package static func check(_ spec: ServiceSpec, secret find: (ObjectID) -> Secret?) throws(SwarmError) {
         let variables: [SecretVariable] = spec.options.containerSecretEnv
         guard !variables.isEmpty else { return }
         let secrets: [String: ObjectID] = SecretVariable.secrets(in: spec.taskTemplate.containerSpec)

@@ -1,11 +1,11 @@
-import Store
-import SwarmCore
-import SwarmModel
+package import Store
+package import SwarmCore
+package import SwarmModel
 
 /// Refuses a request that shows a second writer for a volume of a service with `volume.single-writer`.
 ///
 /// Where it only warns, the planner and the nodes make the second writer wait.
-struct SingleWriterCheck {
+package struct SingleWriterCheck {
     /// Of a per-slot name, only so many slots are compared.
     private static let maximumSlots: UInt64 = 1000
 
@@ -21,8 +21,14 @@ struct SingleWriterCheck {
     /// By the version of a service. One that is compared with many others is read once.
     let written: Memo<Version, (mounts: [VolumeMount], index: MountIndex)> = Memo()
 
+    package init(store: ObjectStore, principal: Principal, refuses: Bool) {
+        self.store = store
+        self.principal = principal
+        self.refuses = refuses
+    }
+
     /// Returns warnings. A database's files have one server without the option too.
-    func check(_ service: Service) throws(SwarmError) -> [String] {
+    package func check(_ service: Service) throws(SwarmError) -> [String] {
         try checkOption(service)
             + SecondServerCheck(store: store, principal: principal, refuses: refuses).check(service)
     }
