@@ -29,6 +29,8 @@ struct RouteReviewTests {
         ("http.routers.web.middlewares", "login@file", "no file of routes"), ("http.routers.b.tls", "true", "no rule"),
         ("http.routers.web.rule", "Host(`a.com`,`b.com`)", "several names"),
         ("http.routers.web.rule", "Host(`https://a.com`)", "a scheme"),
+        ("http.routers.web.rule", "Host(`a.com`) && Host(`b.com`)", "exclude each other"),
+        ("http.routers.web.priority", "high", "no whole number"),
         ("http.middlewares.m.basicaut.users", "a", "unknown type"),
         ("http.services.web.loadbalancer.server.port", "80:80", "invalid port"),
         ("http.services.b.loadbalancer.server.port", "81", "several services"),

@@ -90,7 +90,7 @@ import Testing
     mutating func `a host that no request can match is reported`(host: String) {
         edge.site("shop_web", [], ["http.routers.web.rule": "Host(`\(host)`)"])
         let rows = EdgeListing.report(edge.state, for: TestEdge.team("shop"), at: edge.now).hosts
-        #expect(rows.map { $0.error?.contains("a line break in its Host") } == [true])
+        #expect(rows.map { $0.error?.contains("in its Host: correct it") } == [true])
     }
 
     @Test mutating func `routers that Traefik disables or lacks are reported`() throws {

@@ -82,6 +82,8 @@ struct LabelCheck {
         switch setting.object.kind {
         case .router where !Self.routerFields.contains(type):
             return RouteProblem(.allRoutes, "\(subject) has the unknown field \(setting.field)", "correct the label")
+        case .router where setting.field == "priority" && Int(setting.value) == nil:
+            return RouteProblem(.allRoutes, "\(subject) has a priority that is no whole number", "correct the label")
         case .middleware where !["plugin", "tap"].contains(type) && !RouteLabels.middlewareTypes.contains(type):
             return RouteProblem(.allRoutes, "\(subject) has the unknown type \(type)", "correct the label")
         case .service where setting.field == "loadbalancer.server.port" && UInt16(setting.value) ?? 0 == 0:
@@ -99,24 +101,10 @@ struct LabelCheck {
                 RouteProblem(isFatal ? .router(router.name) : .warning, "\(Self.subject(router)) \(text)", remedy))
         }
         if let text = labels.setting("rule", of: router)?.value {
-            let rule: RouterRule? = RouterRule(text)
-            if rule == nil { add("has an invalid rule", "write it like Host(`example.com`), with the backticks") }
-            let hosts: [Substring] = text.split(separator: "Host(", omittingEmptySubsequences: false).dropFirst().map {
-                $0.prefix { $0 != ")" }
-            }
-            if hosts.contains(where: { $0.contains("/") || $0.count { $0 == ":" } == 1 }) {
-                add(
-                    "has a scheme, a port or a path in its Host", "give only the name",
-                    isFatal: rule?.hosts.isEmpty == true)
-            }
-            if let rule, rule.hasBlanksInHost {
-                add(
-                    "has an empty name, a space or a line break in its Host",
-                    "correct it, or the variable that fills it", isFatal: rule.hosts.isEmpty && !text.contains("||"))
-            }
-            if rule?.listsHosts == true, !entryPoints.usesOldSyntax(router, in: labels) {
-                add("lists several names in one Host", "write Host(`a`) || Host(`b`)")
-            }
+            let check = RuleCheck(
+                isHTTP: router.transport == "http", isOld: entryPoints.usesOldSyntax(router, in: labels),
+                hasTLS: labels.settings(of: router).contains { $0.field.hasPrefix("tls") })
+            for mistake in check.mistakes(in: text) { add(mistake.text, mistake.remedy, isFatal: mistake.isFatal) }
         } else if router.transport != "udp" {
             add("has no rule", "add the label \(router.key("rule"))")
         }
