@@ -23,7 +23,9 @@ struct Deployment {
         }
         var resolved: StackSpecs = StackVersions.resolve(wanted, over: state, sameSecrets: Set(same.map(\.id)))
         let renames: [String] = resolved.markRenames(over: state, prunes: prunes, canWait: true)
-        warnings = renames + CreationCheck.warnings(resolved, over: state)
+        warnings =
+            renames + UnappliedEdits.networks(resolved, over: state)
+            + UnappliedEdits.volumes(of: resolved.services.map(\.spec), over: state.services.map(\.spec))
         specs = resolved
         self.state = state
         shortfalls = UnappliedEdits.shortfalls(resolved, over: state)

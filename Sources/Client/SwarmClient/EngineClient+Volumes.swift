@@ -33,10 +33,6 @@ extension EngineClient {
         return try await Self.supported { () throws(SwarmError) in try await get(path) }
     }
 
-    package func reviewMounts(_ review: MountReview) async throws(SwarmError) -> MountReport {
-        try Self.decode(await post("/swarmd/mounts/review", body: review))
-    }
-
     /// The data that a node's removal, or else its drain, leaves behind. Empty if the daemon cannot tell.
     package func dataRisks(ofNode node: String, isRemoval: Bool) async -> [String] {
         let report: MountReport? = try? await get("/swarmd/mounts", isRemoval ? ["remove": node] : ["drain": node])

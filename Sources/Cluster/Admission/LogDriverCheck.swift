@@ -22,6 +22,21 @@ package enum LogDriverCheck {
         }
     }
 
+    /// It only warns: as in Docker, the swarm stores such a service, and the nodes reject its tasks.
+    static func finding(about spec: ServiceSpec) -> ChangeFinding? {
+        guard let logging = spec.taskTemplate.logDriver, let name = logging.name, !["", "none"].contains(name),
+            let driver = LogDriver(name: name)
+        else { return nil }
+        do throws(SwarmError) {
+            _ = try LogOptionCheck.check(driver: name, options: logging.options ?? [:])
+            _ = try LogRetention(driver: driver, options: logging.options ?? [:])
+            return nil
+        } catch {
+            let text: String = "service \(spec.name): its tasks cannot start with these log options: \(error.message)"
+            return ChangeFinding(.warning, .logOptions, service: spec.name, text)
+        }
+    }
+
     /// As in Docker, options without a driver replace the whole default, which their author rarely means.
     package static func warnings(of service: ServiceSpec, in swarm: ClusterSpec?) -> [String] {
         guard TaskOrigin.isSent(with: swarm?.taskDefaults?.logDriver?.options),

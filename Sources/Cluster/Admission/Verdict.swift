@@ -19,6 +19,12 @@ package struct Verdict: Sendable {
         return SwarmError(.permissionDenied, lines.joined(separator: "\n"))
     }
 
+    /// The broken rules in one line, for the audit log; nil if the object is admitted.
+    package var summary: String? {
+        guard !refusals.isEmpty else { return nil }
+        return "\(subject) violates \(Set(refusals.map(\.rule.rawValue)).sorted().joined(separator: ", "))"
+    }
+
     package var warningLines: [String] { Self.listed(warnings).map { "admission warning: \(subject) \($0)" } }
 
     /// The verdict for a ``ReturnToRunningTasks``.

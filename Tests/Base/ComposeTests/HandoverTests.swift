@@ -103,17 +103,6 @@ import Testing
         #expect(order.warnings.count == 1 && order.warnings.joined().contains("port 80/tcp from st_b only once b is"))
     }
 
-    @Test(arguments: [("ingress", 1), ("host", 0)])
-    func `the port of a service that is in no file needs --prune`(mode: String, count: Int) throws {
-        let ports: String = "ports: [{published: 80, target: 80, mode: \(mode)}]"
-        let state: StackState = VersionTests.deployed(try stack(["b: " + ports]))
-        let wanted: StackSpecs = try stack(["a: " + ports])
-        let errors: [String] = CreationCheck.errors(wanted, StackPlan(wanted, over: state), over: state)
-        #expect(
-            errors.count == count && errors.allSatisfy { $0.contains("st_b is in no file") && $0.contains("--prune") })
-        #expect(CreationCheck.errors(wanted, StackPlan(wanted, over: state, prune: .services), over: state) == [])
-    }
-
     @Test func `a port that the swarm has chosen passes too, once it is freed`() throws {
         var state: StackState = VersionTests.deployed(try stack(["b: ports: ['80']"]))
         state.services[0].endpoint.ports = [PortConfig(targetPort: 80, publishedPort: 30000)]
@@ -151,7 +140,5 @@ import Testing
         #expect(try writes(from: ["a: " + routed, "b: "], to: ["a: ", "b: " + routed]) == "b a")
         #expect(try writes(from: ["a: " + routed], to: ["b: " + routed, "c: depends_on: [b]"]) == "b wait c wait -a")
         #expect(try writes(from: ["a: " + routed], to: ["b: " + other, "c: depends_on: [b]"]) == "b wait c -a")
-        let (state, wanted) = (VersionTests.deployed(try stack(["a: " + routed])), try stack(["b: " + routed]))
-        #expect(RouteHandover.warnings(StackPlan(wanted, over: state), over: state).joined().contains("--prune"))
     }
 }

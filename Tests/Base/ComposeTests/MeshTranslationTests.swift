@@ -26,7 +26,7 @@ struct MeshTranslationTests {
         #expect(stack.services[1].spec.options.containerIdentity && stack.warnings.isEmpty)
         #expect(try stack.services[2].spec == specs("services: {plain: {image: x}}").services[0].spec)
         #expect(config("st_web-mesh", in: stack).contains("spiffe://[^/]+/stack/st/service/api"))
-        #expect(CreationCheck.errors(stack, StackPlan(stack, over: StackState()), over: StackState()).isEmpty)
+        for service in stack.services { try OptionValidation.check(service.spec, stored: []) }
     }
 
     @Test func `the printed file deploys the same`() throws {
@@ -78,12 +78,9 @@ struct MeshTranslationTests {
         #expect(config("st_api-mesh", in: stack) == "own")
     }
 
-    @Test func `entering and leaving warn, and leave no proxy behind`() throws {
+    @Test func `a service that leaves the mesh leaves no proxy behind`() throws {
         let (inside, outside) = (try specs(file()), try specs(file(api: "false")))
         let state = Revision(1, of: inside).state
-        #expect(CreationCheck.warnings(inside, over: state).isEmpty)
-        #expect(CreationCheck.warnings(outside, over: state).count == 1)
-        #expect(CreationCheck.warnings(inside, over: Revision(1, of: outside).state).count == 1)
         let plan = StackPlan(outside, over: state)
         #expect(plan.changes.filter { $0.action == .remove }.map(\.name) == ["st_api-mesh"])
     }

@@ -83,12 +83,4 @@ import Testing
         let plan = StackPlan(try specs(file("init: true, x-swarmd: {\(option)}")), over: state)
         #expect(plan.changes.filter { $0.kind == .service }.map(\.restartsTasks) == [restarts])
     }
-
-    @Test func `an unknown label stops a deployment before it begins, unless the service has it already`() throws {
-        let wanted = try specs(file("deploy: {labels: [com.swarmd.mine=1]}"))
-        var state = StackState()
-        #expect(CreationCheck.errors(wanted, StackPlan(wanted, over: state), over: state).count == 1)
-        state.services = wanted.services.map { Service(id: "s", spec: $0.spec) }
-        #expect(CreationCheck.errors(wanted, StackPlan(wanted, over: state), over: state) == [])
-    }
 }

@@ -41,7 +41,7 @@ struct SidecarKeyTests {
         let stack = try specs(file("\(Self.mode), \(keys)"))
         #expect(!stack.services[0].spec.isSidecar && stack.warnings.map(\.path) == ["services.app.network_mode"])
         let state = Revision(1, of: try specs(file(Self.mode))).state
-        let errors = CreationCheck.errors(stack, StackPlan(stack, over: state), over: state)
+        let errors = SidecarTransition.errors(stack, over: state)
         #expect(errors.count == 1 && errors[0].contains("is deployed as a sidecar"))
         #expect(refusals(stack, over: StackState()).first?.contains("would start outside") == true)
         let ordinary = Revision(1, of: try specs(file(keys))).state
@@ -52,7 +52,7 @@ struct SidecarKeyTests {
     }
 
     private func refusals(_ stack: StackSpecs, over state: StackState) -> [String] {
-        CreationCheck.errors(stack, StackPlan(stack, over: state), over: state)
+        SidecarTransition.errors(stack, over: state)
     }
 
     @Test(arguments: [
@@ -78,14 +78,6 @@ struct SidecarKeyTests {
         let stack = try specs(file("network_mode: \(value)", others: "b: {image: x, \(other)}"))
         #expect(stack.services[0].spec.options.sidecarOf == partner)
         #expect(refusals(stack, over: StackState()).isEmpty == (partner != nil))
-    }
-
-    @Test func `a rollback to before the switch warns`() throws {
-        let state = Revision(2, of: try specs(file(Self.mode))).state
-        for (before, words) in [("", "leaves the network of vpn"), (Self.option, "stops sharing the DNS resolver")] {
-            let lines = CreationCheck.warnings(Revision(1, of: try specs(file(before))).specs, over: state)
-            #expect(lines.count == 1 && lines[0].contains(words))
-        }
     }
 
     @Test(arguments: [

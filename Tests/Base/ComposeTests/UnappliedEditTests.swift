@@ -23,16 +23,16 @@ import Testing
     ])
     func `each key of a network that exists is named`(edit: String, key: String) throws {
         let edited: StackSpecs = try stack(network: edit)
-        let lines: [String] = CreationCheck.warnings(edited, over: VersionTests.deployed(try stack()))
+        let lines: [String] = warnings(edited, over: VersionTests.deployed(try stack()))
         #expect(lines.count == 1 && lines.joined().hasPrefix("network st_n: the file's \(key)"), "\(lines)")
-        #expect(CreationCheck.warnings(edited, over: VersionTests.deployed(edited)) == [])
+        #expect(warnings(edited, over: VersionTests.deployed(edited)) == [])
     }
 
     @Test func `what an engine does not keep of a network is no difference`() throws {
         let kept: StackSpecs = try stack(network: "ipam: {config: [subnet: 10.9.0.0/24]}")
         let wanted: StackSpecs = try stack(
             network: "ipam: {options: {a: b}, config: [{subnet: 10.9.0.0/24, aux_addresses: {h: 10.9.0.5}}]}")
-        #expect(CreationCheck.warnings(wanted, over: VersionTests.deployed(kept)) == [])
+        #expect(warnings(wanted, over: VersionTests.deployed(kept)) == [])
     }
 
     @Test(arguments: [
@@ -45,7 +45,7 @@ import Testing
     ])
     func `each key of a volume that services use is named once`(old: String, new: String, key: String?) throws {
         let state: StackState = VersionTests.deployed(try stack(volume: old))
-        let lines: [String] = CreationCheck.warnings(try stack(volume: new), over: state)
+        let lines: [String] = warnings(try stack(volume: new), over: state)
         #expect(lines.map { $0.hasPrefix("volume st_data: the new \(key ?? "") is not") } == (key == nil ? [] : [true]))
         #expect(!lines.joined().contains("hunter2"))
     }
@@ -54,9 +54,9 @@ import Testing
         let edited: StackSpecs = try stack(volume: "driver_opts: {type: nfs}")
         var answer: VolumeComparison = VolumeComparison()
         answer.isComplete = true
-        #expect(CreationCheck.warnings(edited, over: VersionTests.deployed(try stack()), onNodes: answer) == [])
+        #expect(warnings(edited, over: VersionTests.deployed(try stack()), onNodes: answer) == [])
         answer.differences = [VolumeComparison.Difference(name: "st_data", node: "node2", keys: ["driver_opts.type"])]
-        let lines: [String] = CreationCheck.warnings(edited, over: VersionTests.deployed(edited), onNodes: answer)
+        let lines: [String] = warnings(edited, over: VersionTests.deployed(edited), onNodes: answer)
         #expect(lines.joined().contains("driver_opts.type is not applied on node2"))
     }
 
@@ -64,5 +64,12 @@ import Testing
         let existing = VolumeDefinition(name: "st_data", driver: "local", options: ["type": "nfs"], labels: ["a": "b"])
         let wanted: [VolumeDefinition] = UnappliedEdits.comparableVolumes(of: try stack().services.map(\.spec))
         #expect(wanted.map { $0.differences(from: existing) } == [[]])
+    }
+
+    private func warnings(
+        _ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()
+    ) -> [String] {
+        UnappliedEdits.networks(specs, over: state)
+            + UnappliedEdits.volumes(of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
     }
 }

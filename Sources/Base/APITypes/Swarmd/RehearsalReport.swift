@@ -1,3 +1,5 @@
+package import SwarmModel
+
 /// The response of `/swarmd/rehearsal`. Its strings can hold users' text, which is not escaped.
 package struct RehearsalReport: Sendable, Equatable, Codable {
     /// The gravest comes first.
@@ -16,7 +18,7 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
         /// The removal of a network, a secret or a config would be refused. The other writes do not depend on it.
         package static let prune: Kind = Kind(rawValue: "prune")
         package static let restart: Kind = Kind(rawValue: "restart")
-        /// A service that serves now has a time with no serving task.
+        /// A service that serves now has a time with no serving task. Without clients, that is only a note.
         package static let outage: Kind = Kind(rawValue: "outage")
         package static let removal: Kind = Kind(rawValue: "removal")
         /// At the end, a task has no node.
@@ -47,14 +49,23 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
         package var text: String
         /// Whether it is harm to data that a user has to accept. Release 0.5 does not say.
         package var needsConsent: Bool?
+        /// The check that found it, which is more exact than the kind. Release 0.5 sends none of these three.
+        package var code: Kind?
+        /// Such as `service shop_web`.
+        package var subject: String?
+        /// The end of the text, if that is a remedy of its own.
+        package var remedy: String?
 
         package init(_ severity: Severity, _ kind: Kind, services: [String] = [], _ text: String) {
             (self.severity, self.kind, self.services, self.text) = (severity, kind, services, text)
         }
 
+        /// Whether it refuses the change as it is written, and not for a conflict with the swarm's present state.
+        package var isFault: Bool { severity == .refusal && ![Kind.write, .prune].contains(code ?? kind) }
+
         enum CodingKeys: String, CodingKey {
             case severity = "Severity", kind = "Kind", services = "Services", text = "Text"
-            case needsConsent = "NeedsConsent"
+            case needsConsent = "NeedsConsent", code = "Code", subject = "Subject", remedy = "Remedy"
         }
     }
 
@@ -65,6 +76,10 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
     /// What it had to assume, as statements like a finding's.
     package var assumptions: [String] = []
 
+    /// What becomes of the data in each mount of the request's stack. It is empty unless the request asks for it,
+    /// and nil without a stack or from release 0.5.
+    package var mounts: [MountVerdict]?
+
     package init() {}
 
     package func findings(_ severity: Severity) -> [Finding] { findings.filter { $0.severity == severity } }
@@ -73,6 +88,6 @@ package struct RehearsalReport: Sendable, Equatable, Codable {
     package var isSafe: Bool { incomplete == nil && findings(.refusal).isEmpty && findings(.harm).isEmpty }
 
     enum CodingKeys: String, CodingKey {
-        case findings = "Findings", incomplete = "Incomplete", assumptions = "Assumptions"
+        case findings = "Findings", incomplete = "Incomplete", assumptions = "Assumptions", mounts = "Mounts"
     }
 }

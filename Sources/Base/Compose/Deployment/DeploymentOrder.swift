@@ -34,7 +34,7 @@ package struct DeploymentOrder: Sendable {
     package private(set) var removedLast: [StackPlan.Change] = []
     /// The ports that pass in the rollout, with the steps that give and take them.
     package private(set) var handovers: [(ports: PortHandover, from: String, to: String)] = []
-    /// The ports and routes that the order cannot keep working.
+    /// The ports that the order cannot keep working.
     package private(set) var warnings: [String] = []
 
     /// The changes of services, by name.
@@ -68,7 +68,6 @@ package struct DeploymentOrder: Sendable {
         let gone: Set<String> = Set(removedFirst.map(\.name) + writes.values.map(\.name))
         removedLast = plan.changes.filter { $0.action == .remove && ($0.kind != .service || !gone.contains($0.name)) }
         warnings = handovers.compactMap { gap(of: $0.ports, from: $0.from, to: $0.to, in: graph) }
-        warnings += RouteHandover.warnings(plan, over: state)
     }
 
     /// A network can be removed only once all its tasks are stopping, and an update stops none at once.

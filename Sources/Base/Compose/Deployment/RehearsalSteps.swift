@@ -35,6 +35,7 @@ extension RehearsalRequest {
         }
         if order.waits, !order.removedLast.isEmpty { steps.append(.wait) }
         self.init(steps + order.removedLast.map(Step.init(removing:)))
+        stack = Stack(name: specs.namespace, services: specs.services.map(\.spec.name))
     }
 }
 

@@ -88,7 +88,7 @@ extension StackPlan {
         // In the order of `stack rm`: what uses goes before what is used.
         let ours: ([String: String]?) -> Bool = { $0?[StackLabel.namespace] == specs.namespace }
         let services = state.services.map(\.spec).filter { ours($0.labels) }
-        let proxies: [String] = MeshTransition.obsoleteProxies(specs, among: services)
+        let proxies: [String] = Self.proxiesLeft(specs, among: services)
         leave(.service, services.map(\.name), Set(specs.services.map(\.spec.name) + proxies), prune != .nothing, [])
         leave(.service, proxies, [], true, [])
         obsoleteProxies = proxies
@@ -111,6 +111,14 @@ extension StackPlan {
         let attached = state.services.filter { jobs.skipped.contains($0.spec.name) }.flatMap(\.spec.attachments)
         let held = state.networks.filter { attached.map(\.target).contains($0.id) }.map(\.spec.name)
         leave(.network, networks.map(\.name), Set(specs.networks.map(\.name) + specs.externalNetworks + held), all, [])
+    }
+
+    /// The proxies of services that stay, but no longer have `mesh`.
+    private static func proxiesLeft(_ specs: StackSpecs, among deployed: [ServiceSpec]) -> [String] {
+        deployed.filter { proxy in
+            proxy.isMeshProxy && !specs.services.contains { $0.spec.name == proxy.name }
+                && specs.services.contains { proxy.isSidecar(of: $0.spec) }
+        }.map(\.name)
     }
 
     private mutating func compareServices(_ specs: StackSpecs, _ state: StackState, _ jobs: AwaitedJobs) {

@@ -73,15 +73,13 @@ struct HostedOperation {
     private func plan() async throws -> JSONValue {
         let inner: Invocation = try deployment("--dry-run")
         let intent: StackIntent = try await intent(inner)
-        let mounts: MountReport = await intent.mounts(inner.client)
-        for warning in mounts.warnings { inner.console.complain(warning) }
         if let name = UploadUse.overrideFile(in: input.files) {
             inner.console.complain(
                 "\(name) is merged over \(StackUpload.mainFile), as by docker compose. Remove it if it is only for "
                     + "development")
         }
         for warning in order.source == nil ? [] : UploadCheck(input).unused { inner.console.complain(warning) }
-        if case .unavailable(let reason) = intent.rehearsal {
+        if case .unavailable(let reason) = intent.rehearsal, !intent.plan.isEmpty {
             inner.console.complain("The plan was not rehearsed: \(reason)")
         }
         let ports: [String] = intent.specs.services.map(\.spec).flatMap { spec in
@@ -92,7 +90,7 @@ struct HostedOperation {
         }
         let rest: [String] = ports.count > 100 ? ["and \(ports.count - 100) more"] : []
         return [
-            "Plan": try intent.json(with: mounts, outer),
+            "Plan": try intent.json(outer),
             "Ports": .array((ports.prefix(100) + rest).map(JSONValue.string)),
         ]
     }

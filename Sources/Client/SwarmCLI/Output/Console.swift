@@ -26,7 +26,6 @@ package final class Console: Sendable {
     private let escapesOutput = Atomic<Bool>(true)
     private let exitsOnLoss = Atomic<Bool>(true)
     private let recorded = Mutex<[String]>([])
-    private let omitted = Mutex<Set<String>>([])
     private let isLost = Atomic<Bool>(false)
 
     package init(output: CInt, errors: CInt) {
@@ -95,12 +94,8 @@ package final class Console: Sendable {
     var warnings: [String] { recorded.withLock { $0 } }
     func record(warning: String) { recorded.withLock { if $0.count < 200 { $0.append(warning) } } }
 
-    /// Keeps ``complain(_:)`` from repeating warnings that are shown in another form.
-    func omit(_ warnings: [String]) { omitted.withLock { $0.formUnion(warnings) } }
-
     /// Writes a line to standard error, after everything printed so far.
     package func complain(_ line: String) {
-        guard !omitted.withLock({ $0.contains(line) }) else { return }
         record(warning: line)
         flush()
         send(Self.escaped(line) + [0x0a], to: errors)

@@ -25,12 +25,8 @@ enum Rehearsal {
     static func dryRun(
         _ steps: [RehearsalRequest.Step], logins: [String: String] = [:], _ invocation: Invocation
     ) async throws {
-        var report: RehearsalReport = try await Self.report(on: RehearsalRequest(steps), invocation.client)
-        // A rehearsal calls no registry or scanner.
-        for case .service(let spec) in steps where report.findings(.refusal).isEmpty {
-            let errors: [String] = try await StackImageReview.errors([spec], logins: logins, invocation)
-            report.findings += errors.map { RehearsalReport.Finding(.refusal, .write, $0) }
-        }
+        let report: RehearsalReport = try await Self.report(
+            on: RehearsalRequest(steps, logins: logins), invocation.client)
         for line in RehearsalText.lines(of: report) { invocation.console.print(line) }
         guard report.findings(.refusal).isEmpty else { throw CommandFailure("the change would be refused") }
     }

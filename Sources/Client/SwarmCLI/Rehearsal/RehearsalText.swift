@@ -1,5 +1,6 @@
 package import APITypes
 import SwarmCore
+import SwarmModel
 
 /// A rehearsal's report as lines for people, the gravest first.
 package enum RehearsalText {
@@ -16,6 +17,16 @@ package enum RehearsalText {
 
     package static func findings(of report: RehearsalReport, _ severities: [RehearsalReport.Severity]) -> [String] {
         severities.flatMap { report.findings($0) }.map(line)
+    }
+
+    /// Says what would become of the data in each mount.
+    static func table(_ mounts: [MountVerdict]) -> [String] {
+        let rows: [[String]] = mounts.map {
+            [$0.service, $0.path, $0.source.isEmpty ? "(\($0.kind.rawValue))" : $0.source, $0.fate.text, $0.backupText]
+        }
+        guard !rows.isEmpty else { return [] }
+        let table = Table([["SERVICE", "MOUNT", "SOURCE", "DATA", "BACKUP"]] + rows.map { $0.map(\.printable) })
+        return table.text.split(separator: "\n").map(String.init)
     }
 
     /// Further lines of the text are indented, so that none passes for a finding.

@@ -12,7 +12,9 @@ enum EditWarnings {
         let onNodes: VolumeComparison = await comparison(specs.services.map(\.spec), invocation.client)
         let order: DeploymentOrder = DeploymentOrder(
             specs, intent.plan, over: state, awaitsAll: StackDeployment.asksToWait(invocation))
-        return (CreationCheck.warnings(specs, over: state, onNodes: onNodes) + order.warnings).map(\.printable)
+        let volumes: [String] = UnappliedEdits.volumes(
+            of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
+        return (UnappliedEdits.networks(specs, over: state) + volumes + order.warnings).map(\.printable)
     }
 
     /// For `service update`, which turns `old` into `new`.

@@ -98,7 +98,6 @@ struct StackDeployment {
             throw CommandFailure(account.words(stack, error.description + closedPorts), status: 1)
         }
         try await Outage.outlast(invocation.console) { [stack, client] in try await StackCleanup.run(stack, client) }
-        await StackFirewalls.report(on: intent.specs, invocation)
         addresses.show(intent, invocation)
         let left: String = intent.shortfalls.joined(separator: ", ").printable
         if !addresses.failures.isEmpty { account.shortfall = "the edge refuses a route" }

@@ -16,7 +16,7 @@ struct StackIntent {
     var skipsCanaries = false
     /// The secret with the files that it came from. It has no data if it exists already.
     var source: SecretSpec?
-    /// Nil if there is nothing to change.
+    /// Nil until the preflight has run.
     var rehearsal: Rehearsal?
     /// What the relative mounts become.
     var projectMounts: [MountPlacement.Choice] = []
@@ -99,49 +99,39 @@ struct StackIntent {
                 + "node to swarm and try again")
     }
 
-    func json(with report: MountReport, _ invocation: Invocation) throws -> JSONValue {
+    func json(_ invocation: Invocation) throws -> JSONValue {
         var json = try JSONValue(encoding: PlanValues.shown(plan, invocation))
-        if !report.mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: report.mounts) }
+        var played: RehearsalReport? = rehearsal?.report
+        if let mounts = played?.mounts.take(), !mounts.isEmpty { json["Mounts"] = try JSONValue(encoding: mounts) }
         if !projectMounts.isEmpty { json["ProjectMounts"] = try JSONValue(encoding: projectMounts) }
-        if let played = rehearsal?.report { json["Rehearsal"] = try JSONValue(encoding: played) }
+        if let played, !plan.isEmpty || !played.findings.isEmpty { json["Rehearsal"] = try JSONValue(encoding: played) }
         return json
-    }
-
-    /// The mounts' verdicts, and those of their warnings that the rehearsal lacks.
-    func mounts(_ client: EngineClient) async -> MountReport {
-        var report: MountReport = await StackMounts.review(plan, client)
-        let known: Set<String> = Set(rehearsal?.report?.findings.map(\.text) ?? [])
-        report.warnings.removeAll(where: known.contains)
-        return report
     }
 
     /// Prints the plan. Fails with status 2, and no words, when it has anything to do.
     func show(_ invocation: Invocation) async throws {
-        let report: MountReport = await mounts(invocation.client)
         let isJSON: Bool = invocation.flag("format") == "json"
         // Scripts read the standard output as the list of changes.
         var remarks: [String] = []
         if isJSON {
-            invocation.console.print(try json(with: report, invocation).compact)
+            invocation.console.print(try json(invocation).compact)
         } else {
             invocation.console.write(PlanValues.shown(plan, invocation).lines.printableLines)
             if plan.isEmpty { invocation.console.print("Nothing to change in stack \(plan.stack).") }
-            remarks = StackMounts.table(report.mounts)
+            remarks = RehearsalText.table(rehearsal?.report?.mounts ?? [])
         }
         switch rehearsal {
-        case .played(var played):
-            played.findings += report.warnings.map { RehearsalReport.Finding(.warning, .write, $0) }
-            remarks +=
-                isJSON
-                ? RehearsalText.findings(of: played, [.refusal, .harm, .warning]) : RehearsalText.lines(of: played)
-        case .unavailable(let reason):
-            remarks += report.warnings.map { "Warning: " + $0.printable }
+        case .played(let played) where isJSON || plan.isEmpty:
+            remarks += RehearsalText.findings(of: played, [.refusal, .harm, .warning])
+        case .played(let played): remarks += RehearsalText.lines(of: played)
+        case .unavailable(let reason) where !plan.isEmpty:
             remarks.append("The plan was not rehearsed: \(reason.printable)")
-        case nil: remarks += report.warnings.map { "Warning: " + $0.printable }
+        default: break
         }
         for line in remarks { invocation.console.complain(line) }
+        guard !plan.isEmpty else { return }
         try StackPreflight.requireSafety(of: rehearsal, invocation)
-        if !plan.isEmpty { throw CommandFailure("", status: StackStatus.changes) }
+        throw CommandFailure("", status: StackStatus.changes)
     }
 
     static let formatFlag = Flag(

@@ -16,11 +16,9 @@ struct SwarmLevel: Decodable {
         }
     }
 
-    /// Prints the pending changes once, although each write of a service returns them too.
+    /// Prints the pending changes. The writes of a rehearsed deployment do not repeat them.
     func warn(on console: Console) {
-        guard let warning = PendingChange.warning(pendingChanges ?? []) else { return }
-        console.complain(warning)
-        console.omit([warning])
+        if let warning = PendingChange.warning(pendingChanges ?? []) { console.complain(warning) }
     }
 
     enum CodingKeys: String, CodingKey {

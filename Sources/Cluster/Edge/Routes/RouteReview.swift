@@ -1,5 +1,5 @@
 import APITypes
-import Admission
+package import Admission
 package import Store
 import SwarmCore
 package import SwarmModel
@@ -101,6 +101,16 @@ package struct RouteReview: Sendable {
             problems.insert(RouteProblem(extent, text, "see `swarmctl service logs edge`"), at: 0)
         }
         return Result(routes: routes(in: labels), problems: Array(problems.prefix(Self.maximumProblems)))
+    }
+
+    /// Of a service that a change does not write, only the routes that cannot work are news.
+    package mutating func findings(about spec: ServiceSpec, isWritten: Bool) -> [ChangeFinding] {
+        review(spec).problems.filter { isWritten || $0.extent != .warning }.map { problem in
+            let lead: String = problem.extent == .warning ? ": " : " has a route that will not work: "
+            return ChangeFinding(
+                .warning, isWritten ? .route : .keptRoute, service: spec.name,
+                "service \(spec.name)\(lead)\(problem.text)", remedy: problem.remedy)
+        }
     }
 
     private static func placement(_ own: RouteLabels?, _ misplaced: RouteLabels?) -> [RouteProblem] {

@@ -16,16 +16,11 @@ package struct DataRisks {
         (before, self.principal) = (VolumeFacts(store), principal)
     }
 
-    /// For a new or changed service, and for those that share a volume with it. `after` has the change.
-    package func warnings(about service: Service, in after: ObjectStore) -> [String] {
-        warnings(about: [service], VolumeFacts(after))
-    }
-
-    /// The same for several services, which judges each service once.
-    package func warnings(about services: [Service], _ after: VolumeFacts) -> [String] {
+    /// For new or changed services, and for those that share a volume with them. `after` has the change.
+    package func warnings(about services: [Service], _ after: VolumeFacts, withHarms: Bool = true) -> [String] {
         let all: [Service] = services.flatMap { [$0] + neighbours(of: $0, in: after.store) }
         let change = DataChange(from: before, to: after, for: principal)
-        let harms: [String] = services.flatMap { change.harms(of: $0) }.map(\.text)
+        let harms: [String] = withHarms ? services.flatMap { change.harms(of: $0) }.map(\.text) : []
         let others: [String] = all.withoutRepeats(by: \.id).flatMap { new -> [String] in
             let verdicts: [MountVerdict] = MountJudge(new, after).verdicts()
             guard let old = store.services[new.id] else { return verdicts.flatMap(\.warnings) }

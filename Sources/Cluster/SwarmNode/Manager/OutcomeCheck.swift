@@ -11,11 +11,24 @@ enum OutcomeCheck: CaseIterable {
     /// Last, so that a request that is refused anyway causes no call to a registry or a scanner.
     case imagePolicy
 
+    /// After such a refusal, another check could describe a hidden object, or take too long.
+    var guardsLaterChecks: Bool { [.tunnels, .admission, .entry, .limits].contains(self) }
+
+    var code: ChangeFinding.Code {
+        switch self {
+        case .placement: .placement
+        case .imagePolicy: .image
+        default: .write
+        }
+    }
+
     /// `returning` is set if a service goes back to the version that its tasks run, which few rules may prevent.
     func apply(
-        to outcome: inout RequestHandler.Outcome, of request: ControlRequest, by principal: Principal,
-        in store: ObjectStore, returning: ReturnToRunningTasks?
+        to outcome: inout RequestHandler.Outcome, of request: ControlRequest, by handler: RequestHandler,
+        returning: ReturnToRunningTasks?
     ) throws(SwarmError) {
+        let store: ObjectStore = handler.store
+        let principal: Principal = handler.principal
         switch self {
         case .tunnels: try TunnelCheck(store: store, principal: principal).check(outcome.actions)
         case .admission: try RequestAdmission(store: store, principal: principal).admit(&outcome, returning: returning)
@@ -42,7 +55,8 @@ enum OutcomeCheck: CaseIterable {
                 guard returning != nil else { throw error }
                 outcome.warn([error.message])
             }
-        case .volumes: try VolumeSpecCheck(store: store, principal: principal).apply(to: &outcome)
+        case .volumes:
+            try VolumeSpecCheck(store: store, principal: principal, namesHarm: !handler.isRehearsed).apply(to: &outcome)
         case .stickySlots: try SlotRetention(store: store).apply(to: &outcome)
         case .egress: try outcome.review { EgressCheck(store: store).apply(to: &$0) }
         case .failover: try outcome.review { FailoverCheck(store: store, principal: principal).apply(to: &$0) }

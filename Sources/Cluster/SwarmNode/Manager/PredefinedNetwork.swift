@@ -1,4 +1,5 @@
 import SwarmCore
+package import SwarmModel
 
 /// The networks that every node has of its own: no object of the store stands for them.
 package enum PredefinedNetwork {
@@ -15,5 +16,20 @@ package enum PredefinedNetwork {
         names.first { name in
             name == argument || (argument.utf8.count >= 12 && identifier(of: name).hasPrefix(argument))
         }
+    }
+
+    /// The spec with these networks under their names, as admission knows them.
+    package static func naming(in spec: ServiceSpec) -> ServiceSpec {
+        func named(_ attachment: NetworkAttachmentConfig) -> NetworkAttachmentConfig {
+            var attachment = attachment
+            attachment.target = attachment.target.map { PredefinedNetwork.name($0) ?? $0 }
+            return attachment
+        }
+        // Any change copies the whole spec.
+        guard spec.networks != nil || spec.taskTemplate.networks != nil else { return spec }
+        var result = spec
+        result.networks = spec.networks?.map(named)
+        result.taskTemplate.networks = spec.taskTemplate.networks?.map(named)
+        return result
     }
 }

@@ -1,4 +1,4 @@
-import Admission
+package import Admission
 package import Store
 package import SwarmCore
 package import SwarmModel
@@ -20,6 +20,8 @@ package struct RequestHandler {
     package var voters: Set<ObjectID>?
     /// Whether consensus still counts the vote of the node that is to be removed.
     var isTargetVoting = false
+    /// A rehearsal gets all refusals that can be told, and judges harm to data for all its writes together.
+    package var isRehearsed = false
 
     package init(store: ObjectStore, time: Timestamp, nodeID: ObjectID, freshTokens: JoinTokens? = nil) {
         (self.store, self.time, self.nodeID, self.freshTokens) = (store, time, nodeID, freshTokens)
@@ -28,6 +30,8 @@ package struct RequestHandler {
     package struct Outcome: Sendable {
         package var actions: [StoreAction]
         package var response: ControlResponse
+        /// If a rehearsed request has any, its actions must not be applied.
+        package var refusals: [(code: ChangeFinding.Code, error: SwarmError)] = []
     }
 
     package func handle(
@@ -54,7 +58,10 @@ package struct RequestHandler {
         try JobRequests(store: store, time: time, principal: principal).complete(&outcome, of: request)
         let returning = admission.returnToRunningTasks(request, outcome.actions)
         for check in OutcomeCheck.allCases {
-            try check.apply(to: &outcome, of: request, by: principal, in: store, returning: returning)
+            do throws(SwarmError) { try check.apply(to: &outcome, of: request, by: self, returning: returning) } catch {
+                guard isRehearsed, !check.guardsLaterChecks else { throw error }
+                outcome.refusals.append((check.code, error))
+            }
         }
         return outcome
     }

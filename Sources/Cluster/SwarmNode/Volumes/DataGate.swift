@@ -25,6 +25,9 @@ package struct DataGate {
     /// The volumes whose contents ``refusal(given:)`` needs.
     package var volumes: [String] { Set(harms.flatMap(\.volumes)).sorted() }
 
+    /// The warnings by which the leader names the same harm.
+    package var warnings: [String] { harms.map(\.text) }
+
     /// It is nil if the request may go on.
     package func refusal(given contents: VolumeContents) -> String? {
         let left: [DataHarm] = harms.filter { !contents.disproves($0) }

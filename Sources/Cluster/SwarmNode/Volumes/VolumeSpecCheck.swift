@@ -8,6 +8,8 @@ import SwarmModel
 struct VolumeSpecCheck {
     let store: ObjectStore
     let principal: Principal
+    /// Whether the warnings include the harm to data.
+    let namesHarm: Bool
 
     /// Adds warnings, and an operator's confirmation of the retention that it has shortened itself.
     func apply(to outcome: inout RequestHandler.Outcome) throws(SwarmError) {
@@ -29,7 +31,8 @@ struct VolumeSpecCheck {
                 }
                 var changed = StoreDraft(store, maximumActions: .max)
                 changed.put(.service(service))
-                outcome.warn(DataRisks(in: store, for: principal).warnings(about: service, in: changed.store))
+                let risks = DataRisks(in: store, for: principal)
+                outcome.warn(risks.warnings(about: [service], VolumeFacts(changed.store), withHarms: namesHarm))
                 var records = StoreDraft(changed.store, maximumActions: .max)
                 for change in retentions(of: service, in: changed.store) where principal.role >= .operator {
                     if change.series.retention(in: old) != change.keep { change.confirm(in: &records) }

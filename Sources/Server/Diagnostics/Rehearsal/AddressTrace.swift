@@ -1,4 +1,4 @@
-import APITypes
+import Admission
 import Edge
 import Store
 import SwarmModel
@@ -6,7 +6,7 @@ import SwarmModel
 /// Follows the published ports and the hosts of the services that a rehearsal writes.
 struct AddressTrace {
     private struct Address: Hashable {
-        let kind: RehearsalReport.Kind
+        let kind: ChangeFinding.Code
         /// Such as `port 8080/tcp`.
         let text: String
         /// For a port on one address: the text of the same port on all.
@@ -45,7 +45,7 @@ struct AddressTrace {
         }
     }
 
-    func findings(in after: ObjectStore) -> [RehearsalReport.Finding] {
+    func findings(in after: ObjectStore) -> [ChangeFinding] {
         // A route can need a middleware that a later write has brought.
         let last: [String: Set<Address>] = Dictionary(
             uniqueKeysWithValues: former.keys.map { ($0, Self.addresses(of: $0, in: after)) })
@@ -55,8 +55,10 @@ struct AddressTrace {
         return Set(was.keys).union(will.keys).sorted { $0.text < $1.text }.compactMap { address in
             let (old, new): (Set<String>, Set<String>) = (was[address] ?? [], will[address] ?? [])
             let (givers, takers): ([String], [String]) = (old.subtracting(new).sorted(), new.subtracting(old).sorted())
-            func finding(_ severity: RehearsalReport.Severity, _ text: String) -> RehearsalReport.Finding {
-                RehearsalReport.Finding(severity, address.kind, services: givers + takers, "\(address.text) \(text)")
+            func finding(_ severity: ChangeFinding.Severity, _ text: String) -> ChangeFinding {
+                ChangeFinding(
+                    severity, address.kind, about: ChangeFinding.Subject(address.text), services: givers + takers,
+                    "\(address.text) \(text)")
             }
             let (from, to): (String, String) = (Wording.list(givers), Wording.list(takers))
             switch (givers.isEmpty, takers.isEmpty) {

@@ -1,5 +1,6 @@
-import APITypes
+import Admission
 import Store
+import SwarmCore
 import SwarmModel
 
 /// What a rehearsed change does to the data of the services.
@@ -16,16 +17,27 @@ struct DataEffects {
     private var before: ObjectStore { swarm.trace.before }
     private var after: ObjectStore { swarm.store }
 
-    var findings: [RehearsalReport.Finding] {
+    var findings: [ChangeFinding] {
         let volumes: [TrackedVolume] = before.volumes.all.filter { $0.hasData && principal.covers(stack: $0.stack) }
-        return swarm.trace.writers.pairs.compactMap(finding) + volumes.compactMap(fate).map(Self.byPolicy)
+        return secondWriters + volumes.compactMap(fate).map(Self.byPolicy)
             + volumes.compactMap(lostBackup)
     }
 
-    private func finding(of pair: SecondWriters.Pair) -> RehearsalReport.Finding? {
-        let own: [String] = pair.services.filter { name in
-            principal.covers(stack: (after.services.named(name) ?? before.services.named(name))?.stack)
+    /// A limited caller cannot tell two services of other stacks apart, so it hears of them once.
+    private var secondWriters: [ChangeFinding] {
+        let shown: [SecondWriters.Pair] = swarm.trace.writers.pairs.withoutRepeats { pair in
+            [pair.storage, "\(pair.isOneSlot)", "\(pair.isHarm)", "\(pair.areServers)"]
+                + pair.services.filter(isVisible)
         }
+        return shown.compactMap(finding)
+    }
+
+    private func isVisible(_ name: String) -> Bool {
+        principal.covers(stack: (after.services.named(name) ?? before.services.named(name))?.stack)
+    }
+
+    private func finding(of pair: SecondWriters.Pair) -> ChangeFinding? {
+        let own: [String] = pair.services.filter(isVisible)
         guard let first = own.first else { return nil }
         let (writers, remedy): (String, String) =
             if pair.isOneSlot {
@@ -41,44 +53,47 @@ struct DataEffects {
                 )
             }
         let text: String = "\(writers) \(pair.giver == nil ? "" : "can ")write to \(pair.storage) at the same time"
-        // Other programs share their files on purpose, unless one is about to give them up.
-        let isHarm: Bool = pair.hasData && (pair.areServers || pair.giver != nil)
-        var finding = RehearsalReport.Finding(
-            isHarm ? .harm : .note, .secondWriter, services: Set(own).sorted(),
-            isHarm ? "\(text), which can corrupt its data. Unless they are made for that, \(remedy)" : text)
+        let isHarm: Bool = pair.isHarm
+        var finding = ChangeFinding(
+            isHarm ? .harm : .note, .secondWriter, about: ChangeFinding.Subject(pair.storage),
+            services: Set(own).sorted(), isHarm ? "\(text), which can corrupt its data" : text,
+            remedy: isHarm ? "Unless they are made for that, \(remedy)" : nil)
         finding.needsConsent = isHarm && pair.areServers
         return finding
     }
 
     /// The service's own `volume.on-loss` has accepted it.
-    private static func byPolicy(_ finding: RehearsalReport.Finding) -> RehearsalReport.Finding {
-        var accepted: RehearsalReport.Finding = finding
+    private static func byPolicy(_ finding: ChangeFinding) -> ChangeFinding {
+        var accepted: ChangeFinding = finding
         accepted.needsConsent = false
         return accepted
     }
 
-    private func fate(of old: TrackedVolume) -> RehearsalReport.Finding? {
+    private func fate(of old: TrackedVolume) -> ChangeFinding? {
         guard let new = after.volumes[old.name], new.copy != old.copy else { return nil }
-        let (subject, users): (String, [String]) = ("volume \(old.name)", services(using: old))
+        let subject = ChangeFinding.Subject("volume", old.name)
+        let users: [String] = services(using: old)
         if swarm.trace.restoredVolumes.contains(old.name) {
             let text: String = "\(subject) is restored from a backup on \(new.hostname), without the writes since then"
-            return RehearsalReport.Finding(.harm, .dataLoss, services: users, text)
+            return ChangeFinding(.harm, .dataLoss, about: subject, services: users, text)
         }
         guard new.history == old.history else {
             let text: String = "\(subject) starts empty on \(new.hostname), without its data on \(old.hostname)"
-            return RehearsalReport.Finding(.harm, .dataLoss, services: users, text)
+            return ChangeFinding(.harm, .dataLoss, about: subject, services: users, text)
         }
-        return RehearsalReport.Finding(
-            .note, .dataMove, services: users, "\(subject) moves from \(old.hostname) to \(new.hostname)")
+        return ChangeFinding(
+            .note, .dataMove, about: subject, services: users,
+            "\(subject) moves from \(old.hostname) to \(new.hostname)")
     }
 
-    private func lostBackup(of volume: TrackedVolume) -> RehearsalReport.Finding? {
+    private func lostBackup(of volume: TrackedVolume) -> ChangeFinding? {
         let savers: [Service] = facts.before.backups.schedules(saving: volume.name)
         guard savers.contains(where: { swarm.trace.written.contains($0.spec.name) }),
             !after.volumes.users(of: volume.name).isEmpty, facts.after.backups.schedules(saving: volume.name).isEmpty
         else { return nil }
-        return RehearsalReport.Finding(
-            .harm, .backup, services: services(using: volume), "volume \(volume.name) loses its scheduled backup")
+        return ChangeFinding(
+            .harm, .backup, about: ChangeFinding.Subject("volume", volume.name), services: services(using: volume),
+            "volume \(volume.name) loses its scheduled backup")
     }
 
     private func services(using volume: TrackedVolume) -> [String] {

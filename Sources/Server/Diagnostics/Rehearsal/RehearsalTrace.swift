@@ -11,6 +11,8 @@ struct RehearsalTrace {
     /// The services that the change writes, or has moved tasks of.
     private(set) var concerned: Set<ObjectID> = []
     private(set) var written: Set<String> = []
+    /// The services whose tasks the change is known to reach. Unlike `concerned`, it has no victim of other updates.
+    private(set) var reached: Set<ObjectID> = []
     /// All services with a changed task, which the swarm's own business may be the cause of.
     private(set) var touched: Set<String> = []
     /// Counts the changes of the concerned services.
@@ -40,14 +42,17 @@ struct RehearsalTrace {
             case .service(let service)?:
                 services.insert(service.id)
                 guard isRequested else { continue }
-                concerned.formUnion([service.id] + store.sidecars(of: service).map(\.id))
-                if let partner = store.partner(of: service.spec) { concerned.insert(partner.id) }
+                var group: [ObjectID] = [service.id] + store.sidecars(of: service).map(\.id)
+                if let partner = store.partner(of: service.spec) { group.append(partner.id) }
+                concerned.formUnion(group)
+                reached.formUnion(group)
                 written.insert(service.spec.name)
                 names.insert(service.spec.name)
                 addresses.noteWrite(of: service.spec.name, in: store)
             case .node(let node)? where isRequested:
                 let hosted: [ObjectID] = store.tasks(onNode: node.id).filter { !$0.hasEnded }.compactMap(\.serviceID)
                 concerned.formUnion(hosted)
+                reached.formUnion(hosted)
                 services.formUnion(hosted)
             case .task(let task)?:
                 guard let service = task.serviceID else { continue }
@@ -86,6 +91,7 @@ struct RehearsalTrace {
         if let other = store.tasks[new.preemptor ?? ""]?.serviceID {
             preempted[service.spec.name, default: [:]][new.id] = other
             concerned.insert(service.id)
+            if reached.contains(other) { reached.insert(service.id) }
         } else if new.desiredState != .remove, !service.spec.isJob {
             stopped[service.spec.name, default: 0] += 1
         }

@@ -1,3 +1,4 @@
+import Admission
 import Allocation
 import Scheduling
 import Store
@@ -30,20 +31,32 @@ struct RehearsedSwarm {
         generator = SeededGenerator(seed: ~store.index)
     }
 
-    /// Returns the warnings.
-    mutating func submit(_ request: ControlRequest, as principal: Principal) throws(SwarmError) -> [String] {
+    /// Stores the request, unless the outcome has refusals.
+    mutating func submit(_ request: ControlRequest, as principal: Principal) throws(SwarmError)
+        -> RequestHandler.Outcome
+    {
         var handler: RequestHandler = RequestHandler(store: store, time: time, nodeID: "")
         handler.principal = principal
+        handler.isRehearsed = true
         for node in store.nodes.sorted where node.managerStatus?.reachability == "unreachable" {
             handler.unreachable.insert(node.id)
         }
         let outcome: RequestHandler.Outcome = try handler.handle(request, using: &generator)
+        guard outcome.refusals.isEmpty else { return outcome }
         commit(outcome.actions, isRequested: true)
         if case .removeNode(let id, _, _) = request { commit(AssumedNodes.expiredLeases(on: id, in: store, at: time)) }
         // The leader plans between two requests too: it frees what the first has given up, and places its tasks.
         while plan(), !hasPlannedTasks {}
-        guard case .created(_, let warnings) = outcome.response else { return [] }
-        return warnings
+        if isCutShort, case .updateService(let id, _, _, _) = request { releasePorts(of: id) }
+        return outcome
+    }
+
+    /// The checks go on without the planner, and must not find a port taken that an earlier write has given up.
+    private mutating func releasePorts(of id: ObjectID) {
+        guard var service = store.services[id], let held = service.endpoint.ports else { return }
+        let wanted: Set<PortConfig> = Set(service.spec.endpointSpec?.ports ?? [])
+        service.endpoint.ports = held.filter(wanted.contains)
+        commit([.update(.service(service))])
     }
 
     mutating func lose(_ node: Node) {

@@ -16,6 +16,9 @@ struct SecondWriters {
         let giver: String?
         /// Whether both are servers of a database whose files lie there.
         let areServers: Bool
+
+        /// Other programs share their files on purpose, unless one is about to give them up.
+        var isHarm: Bool { hasData && (areServers || giver != nil) }
     }
 
     private typealias Writer = RunningWriters.Writer

@@ -59,17 +59,26 @@ extension RehearsalRequest.Step {
         }
     }
 
-    /// Such as `service shop_web`.
-    func subject(in store: ObjectStore) -> String {
+    func subject(in store: ObjectStore) -> ChangeFinding.Subject {
         switch self {
-        case .wait: ""
-        case .createNetwork(let spec): "network \(spec.name)"
-        case .secret(let spec): "secret \(spec.name)"
-        case .config(let spec): "config \(spec.name)"
-        case .service(let spec): "service \(spec.name)"
-        case .rollBackService(let name): "service \(name)"
-        case .remove(let kind, let name): "\(kind.rawValue) \(name)"
-        case .updateNode(let id, _), .removeNode(let id, _): "node \(store.nodes[id]?.displayName ?? id)"
+        case .wait: .swarm
+        case .createNetwork(let spec): ChangeFinding.Subject("network", spec.name)
+        case .secret(let spec): ChangeFinding.Subject("secret", spec.name)
+        case .config(let spec): ChangeFinding.Subject("config", spec.name)
+        case .service(let spec): .service(spec.name)
+        case .rollBackService(let name): .service(name)
+        case .remove(let kind, let name): ChangeFinding.Subject(kind.rawValue, name)
+        case .updateNode(let id, _), .removeNode(let id, _):
+            ChangeFinding.Subject("node", store.nodes[id]?.displayName ?? id)
+        }
+    }
+
+    /// The code of a refusal that no check has given one.
+    var code: ChangeFinding.Code {
+        switch self {
+        case .createNetwork: .network
+        case .remove(let kind, _) where kind != .service: .prune
+        default: .write
         }
     }
 
@@ -82,12 +91,12 @@ extension RehearsalRequest.Step {
     }
 
     /// The subjects of the earlier steps that this one needs.
-    var prerequisites: [String] {
+    var prerequisites: [ChangeFinding.Subject] {
         guard case .service(let spec) = self else { return [] }
         let container: ContainerSpec? = spec.taskTemplate.containerSpec
-        let networks: [String] = spec.attachments.map { "network \($0.target ?? "")" }
-        let secrets: [String] = (container?.secrets ?? []).map { "secret \($0.secretName)" }
-        return networks + secrets + (container?.configs ?? []).map { "config \($0.configName)" }
+        let networks = spec.attachments.compactMap(\.target).map { ChangeFinding.Subject("network", $0) }
+        let secrets = (container?.secrets ?? []).map { ChangeFinding.Subject("secret", $0.secretName) }
+        return networks + secrets + (container?.configs ?? []).map { ChangeFinding.Subject("config", $0.configName) }
     }
 
     private static func withFileIDs(_ asked: ServiceSpec, in store: ObjectStore, for principal: Principal)

@@ -1,4 +1,4 @@
-import APITypes
+import Admission
 import Orchestration
 import Reports
 import Store
@@ -10,37 +10,49 @@ struct TaskEffects {
     let name: String
     let swarm: RehearsedSwarm
     let audience: Explainer.Audience
+    /// It has the store from before the change.
+    let clients: ClientEvidence
 
     private var trace: RehearsalTrace { swarm.trace }
     private var old: Service? { trace.before.services.named(name) }
 
     /// `isFinal` is false if the swarm has not come to rest.
-    func findings(isFinal: Bool) -> [RehearsalReport.Finding] {
+    func findings(isFinal: Bool) -> [ChangeFinding] {
         guard let service = swarm.store.services.named(name) else {
             guard trace.before.serves(name) else { return [] }
             return [finding(.harm, .removal, "service \(name) is removed, although it serves")]
         }
-        let events: [RehearsalReport.Finding?] = [
+        let events: [ChangeFinding?] = [
             outage(of: service, isFinal: isFinal), preemption, hostPorts(of: service), restart(of: service),
         ]
         return events.compactMap(\.self) + (isFinal ? waits(of: service) : [])
     }
 
-    private func finding(_ severity: RehearsalReport.Severity, _ kind: RehearsalReport.Kind, _ text: String)
-        -> RehearsalReport.Finding
-    {
-        RehearsalReport.Finding(severity, kind, services: [name], text)
+    private func finding(
+        _ severity: ChangeFinding.Severity, _ code: ChangeFinding.Code, _ text: String, remedy: String? = nil
+    ) -> ChangeFinding {
+        ChangeFinding(severity, code, service: name, text, remedy: remedy)
     }
 
-    private func outage(of service: Service, isFinal: Bool) -> RehearsalReport.Finding? {
-        guard trace.interrupted.contains(name) else { return nil }
+    private func outage(of service: Service, isFinal: Bool) -> ChangeFinding? {
+        guard trace.interrupted.contains(name), let old else { return nil }
         guard !isFinal || swarm.store.serves(name) else {
-            return finding(.harm, .outage, "service \(name) is left with no serving task")
+            return finding(.harm, .stop, "service \(name) is left with no serving task")
         }
-        return finding(.harm, .outage, "service \(name) has a time with no serving task" + cause(service))
+        guard clients.hasClients(old) else {
+            return finding(.note, .outage, "service \(name) pauses until a new task runs, and has no known clients")
+        }
+        let text: String = "service \(name) has a time with no serving task"
+        if let cause = cause(service) { return finding(.harm, .outage, text + cause) }
+        let remedy: String =
+            [trace.before, swarm.store].allSatisfy { $0.servingTasks(of: name).count > 1 }
+            ? "update fewer tasks at a time (parallelism)" : "set the update order start-first, or run two replicas"
+        return finding(
+            .harm, .outage, text + ", because old tasks stop before new ones serve", remedy: "To avoid that, " + remedy)
     }
 
-    private func cause(_ service: Service) -> String {
+    /// It is nil if the update's order is the only cause.
+    private func cause(_ service: Service) -> String? {
         let spec: ServiceSpec = service.spec
         if old?.id != service.id { return ", because it is removed and then created again" }
         if trace.preempted[name] != nil { return ", because it is preempted" }
@@ -49,15 +61,11 @@ struct TaskEffects {
         if let place = DatabaseHandover(to: service, in: trace.before).place {
             return ", because \(place.subject) has one server at a time"
         }
-        guard !spec.startsFirst else { return ", until a new one has started" }
-        let remedy: String =
-            [trace.before, swarm.store].allSatisfy { $0.servingTasks(of: name).count > 1 }
-            ? "update fewer tasks at a time (parallelism)" : "set the update order start-first, or run two replicas"
-        return ", because old tasks stop before new ones serve. To avoid that, \(remedy)"
+        return spec.startsFirst ? ", until a new one has started" : nil
     }
 
     /// Such a port belongs to one task, and no other node answers for it.
-    private func hostPorts(of service: Service) -> RehearsalReport.Finding? {
+    private func hostPorts(of service: Service) -> ChangeFinding? {
         let ports: [String] = (old?.spec.endpointSpec?.ports ?? []).filter { port in
             port.isHostMode && !port.isDynamic && service.spec.endpointSpec?.ports?.contains(port) == true
         }.map { "\($0.publishedPort ?? 0)/\($0.effectiveProtocol)" }
@@ -67,7 +75,7 @@ struct TaskEffects {
         return finding(.harm, .port, text)
     }
 
-    private var preemption: RehearsalReport.Finding? {
+    private var preemption: ChangeFinding? {
         guard let victims = trace.preempted[name] else { return nil }
         let others: Set<String> = Set(
             victims.values.compactMap { swarm.store.services[$0] }.map {
@@ -78,7 +86,7 @@ struct TaskEffects {
             .harm, .preemption, "service \(name) gives up \(count) to make room for \(Wording.list(others.sorted()))")
     }
 
-    private func restart(of service: Service) -> RehearsalReport.Finding? {
+    private func restart(of service: Service) -> ChangeFinding? {
         guard let count = trace.stopped[name] else { return nil }
         let (former, last): ([SwarmTask], [SwarmTask]) = (
             trace.before.servingTasks(of: name), swarm.store.servingTasks(of: name)
@@ -97,7 +105,7 @@ struct TaskEffects {
     }
 
     /// What `explain` would say of the service afterwards.
-    private func waits(of service: Service) -> [RehearsalReport.Finding] {
+    private func waits(of service: Service) -> [ChangeFinding] {
         let serving: Int = swarm.store.servingTasks(of: name).count
         let wanted: Int = service.spec.isGlobal ? 0 : Int(clamping: swarm.store.replicas(of: service.spec))
         let isShort: Bool = serving < min(wanted, trace.before.servingTasks(of: name).count)
@@ -118,9 +126,9 @@ struct TaskEffects {
                 others += UpdateFindings(service: service, survey: survey, context: context).findings
             }
         }
-        var found: [RehearsalReport.Finding] =
-            pending.map { finding(isShort ? .harm : .warning, .pending, sentence($0)) }
-            + others.map { finding(isShort && pending.isEmpty ? .harm : .warning, .waiting, sentence($0)) }
+        var found: [ChangeFinding] =
+            pending.map { finding(isShort ? .harm : .warning, .pending, from: $0) }
+            + others.map { finding(isShort && pending.isEmpty ? .harm : .warning, .waiting, from: $0) }
         if service.spec.isGlobal, !service.spec.isJob, survey.liveTasks(of: service.id, in: swarm.store).isEmpty {
             found.append(finding(.warning, .waiting, "service \(name) is global, but no available node suits it"))
         }
@@ -146,13 +154,15 @@ struct TaskEffects {
     }
 
     /// The message with its nearest cause and its first remedy.
-    private func sentence(_ finding: ExplainFinding) -> String {
-        let nearest: String? = finding.nodeGroups.first?.nodes.first.map { node in
+    private func finding(_ severity: ChangeFinding.Severity, _ code: ChangeFinding.Code, from found: ExplainFinding)
+        -> ChangeFinding
+    {
+        let nearest: String? = found.nodeGroups.first?.nodes.first.map { node in
             "\(node.name): " + node.checks.filter { !$0.isPassed }.map(\.detail).joined(separator: "; ")
         }
         func withoutStop(_ text: String) -> String { text.hasSuffix(".") ? String(text.dropLast()) : text }
-        let cause: String = (nearest ?? finding.details.first).map { " (\(withoutStop($0)))" } ?? ""
-        let remedy: String = finding.remedies.first.map { ". " + withoutStop($0) } ?? ""
-        return "service \(name): \(finding.message)\(cause)\(remedy)"
+        let cause: String = (nearest ?? found.details.first).map { " (\(withoutStop($0)))" } ?? ""
+        return finding(
+            severity, code, "service \(name): \(found.message)\(cause)", remedy: found.remedies.first.map(withoutStop))
     }
 }

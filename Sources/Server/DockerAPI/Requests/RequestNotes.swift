@@ -45,6 +45,14 @@ package final class RequestNotes: Sendable {
         }
     }
 
+    /// A client whose review ends in a refusal sends no write, so this is the audit log's only record of its attempt.
+    package static func note(_ kind: String, refusing writes: DeploymentReview, _ reasons: [String]) {
+        guard !reasons.isEmpty else { return }
+        let labels: [String: String] = writes.services?.first?.labels ?? writes.networks?.first?.labels ?? [:]
+        note(kind, name: labels[StackLabel.namespace] ?? "", labels: labels)
+        current?.change { $0.refusal = reasons.joined(separator: "; ") }
+    }
+
     package func change(_ body: (inout Content) -> Void) { content.withLock { body(&$0) } }
 
     /// Runs `body` with these notes as the current ones.

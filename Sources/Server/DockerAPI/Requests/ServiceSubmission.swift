@@ -1,3 +1,4 @@
+import APITypes
 import EngineHTTP
 import NIOHTTP1
 import Store
@@ -20,12 +21,18 @@ extension ControlPlane {
         let found: VolumeContents =
             names.isEmpty ? VolumeContents() : await contents(ofVolumes: names, for: request.principal)
         if let refusal = gate.refusal(given: found) { throw APIError(.preconditionFailed, refusal) }
-        let response: ControlResponse
+        var response: ControlResponse
         do throws(SwarmError) {
             response = try await submit(
                 DataGate.forLeader(change, in: store), as: protected?.principal ?? request.principal)
         } catch {
             throw protected?.explaining(error) ?? error
+        }
+        if request.value(RehearsalRequest.rehearsedParameter) != nil, case .created(let id, let warnings) = response {
+            // The leader's warnings arrive as bare strings, so those that the client has are made again to find them.
+            let pending: String? = PendingChange.warning(Exemptions(await snapshot(), for: request.principal).changes())
+            let harms: [String] = DataGate(change, consent: .refuse, as: request.principal, in: store).warnings
+            response = .created(id, warnings: warnings.filter { $0 != pending && !harms.contains($0) })
         }
         guard let notice = protected?.notice else { return response }
         guard case .created(let id, let warnings) = response else { return .created("", warnings: [notice]) }

@@ -79,10 +79,10 @@ struct PolicyRoutes: Sendable {
             principal.role = min(principal.role, .deployer)
         }
         var review = try await request.decode(DeploymentReview.self)
-        review.services = review.services?.map(Self.namingPredefinedNetworks)
+        review.services = review.services?.map(PredefinedNetwork.naming)
         let store = try await node.read()
         let verdicts = review.verdicts(in: store, for: principal)
-        Self.noteRefusals(verdicts, labels: review.services?.first?.labels ?? review.networks?.first?.labels)
+        RequestNotes.note("admission", refusing: review, verdicts.compactMap(\.summary))
         let unknown: [String] = RuntimeCheck(store: store).refusals(of: review.services ?? [])
         return try EngineRoutes.json([
             "Errors": verdicts.compactMap { $0.error?.message } + unknown, "Warnings": verdicts.flatMap(\.warningLines),
@@ -90,40 +90,16 @@ struct PolicyRoutes: Sendable {
         ])
     }
 
-    /// The warnings of the services that a deployment leaves as they are, and that so get no write to return them.
     private static func notices(
-        ofStack stack: String, beside review: DeploymentReview, _ store: ObjectStore, _ principal: Principal
+        ofStack name: String, beside review: DeploymentReview, _ store: ObjectStore, _ principal: Principal
     ) -> [String] {
-        guard principal.covers(stack: stack) else { return [] }
+        let all: Set<String> = Set(store.services.sorted.map(\.spec.name))
+        guard
+            let stack = PlannedStack(
+                name, inFiles: all, written: review.services ?? [], removed: [], in: store, for: principal)
+        else { return [] }
         let pending: [String] = PendingChange.warning(Exemptions(store, for: principal).changes()).map { [$0] } ?? []
-        let written: Set<String> = Set((review.services ?? []).map(\.name))
-        return store.services.sorted
-            .filter { $0.spec.labels?[StackLabel.namespace] == stack && !written.contains($0.spec.name) }
-            .compactMap(ShortNameCheck(store).notice).map { "\($0.problem): \($0.remedy)" } + pending
-    }
-
-    /// A client that is refused here sends no further request, so this is the audit log's only record of its attempt.
-    private static func noteRefusals(_ verdicts: [Verdict], labels: [String: String]?) {
-        let reasons = verdicts.filter { !$0.refusals.isEmpty }.map { verdict in
-            "\(verdict.subject) violates \(Set(verdict.refusals.map(\.rule.rawValue)).sorted().joined(separator: ", "))"
-        }
-        guard !reasons.isEmpty else { return }
-        RequestNotes.note("admission", name: labels?[StackLabel.namespace] ?? "", labels: labels ?? [:])
-        RequestNotes.current?.change { $0.refusal = reasons.joined(separator: "; ") }
-    }
-
-    private static func namingPredefinedNetworks(_ spec: ServiceSpec) -> ServiceSpec {
-        func named(_ attachment: NetworkAttachmentConfig) -> NetworkAttachmentConfig {
-            var attachment = attachment
-            attachment.target = attachment.target.map { PredefinedNetwork.name($0) ?? $0 }
-            return attachment
-        }
-        // Any change copies the whole spec.
-        guard spec.networks != nil || spec.taskTemplate.networks != nil else { return spec }
-        var result = spec
-        result.networks = spec.networks?.map(named)
-        result.taskTemplate.networks = spec.taskTemplate.networks?.map(named)
-        return result
+        return KeptServices(stack, in: store).identityWarnings.map(\.sentence) + pending
     }
 
     private static func resource(_ name: String, in store: ObjectStore) -> CustomResource? {

@@ -50,6 +50,16 @@ shows err '^Refused: service play_web: .*8461'
 PORT=8461 ends 1 play deploy
 shows err '^Nothing was changed\.$'
 
+echo "-- every refusal at once"
+cat >"$files/bad.yml" <<'END'
+services:
+  a: {image: busybox:latest, deploy: {labels: {com.swarmd.no-such: "1"}}}
+  b: {image: busybox:latest, deploy: {mode: replicated-job, labels: {com.swarmd.cron.after: absent}}}
+  c: {image: busybox:latest, ports: ["8461:80"]}
+END
+ends 1 ctl stack plan --resolve-image never -c "$files/bad.yml" bad
+is "the refused services" "bad_a bad_b bad_c" "$(grep -oP '^service \K\w+' "$files/err" | sort | xargs)"
+
 echo "-- dry runs"
 ends 0 ctl service update --dry-run --env-add A=1 play_web
 shows out '^Harm: .*play_web'
@@ -89,6 +99,20 @@ ends 1 ctl stack rollback --safe play
 shows err 'leave out --safe'
 VERSION=3 play deploy >"$files/out" 2>&1
 is "the first line, and the count of harm" "Harm: 1" "$(head -c 5 "$files/out") $(grep -c '^Harm' "$files/out")"
+
+echo "-- a release of a site and a worker that share uploads"
+cat >"$files/app.yml" <<'END'
+x-app: &app {image: busybox:latest, stop_signal: SIGKILL, volumes: ["uploads:/uploads"], environment: [VERSION]}
+services:
+  web: {<<: *app, command: httpd -f, ports: ["8462:80"], deploy: {update_config: {order: start-first, monitor: 1ms}}}
+  worker: {<<: *app, command: sh -c "touch /uploads/one; sleep 1000", deploy: {update_config: {monitor: 1ms}}}
+volumes: {uploads: {}}
+END
+VERSION=1 ends 0 ctl stack deploy --resolve-image never -c "$files/app.yml" app
+for name in app_web app_worker; do eventually 30 "the task of $name" runs $name 1; done
+VERSION=2 ends 0 ctl stack deploy --safe --resolve-image never -c "$files/app.yml" app
+lacks err Harm
+ctl stack rm app >/dev/null
 ctl token rm play-ci play-viewer >/dev/null
 ctl service rm private_db >/dev/null
 ctl stack rm --wait play >/dev/null

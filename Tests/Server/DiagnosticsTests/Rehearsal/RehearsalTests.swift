@@ -12,8 +12,9 @@ private typealias Stage = RehearsalStage
     @Test(arguments: [(1, false, true), (1, true, false), (2, false, false)])
     func `an update has an outage only if its last task stops first`(replicas: Int, startsFirst: Bool, isOut: Bool) {
         var stage = Stage(nodes: 2)
-        stage.deploy(Stage.service("web", replicas: UInt64(replicas)))
-        let report = stage.play(Stage.service("web", image: "v2", replicas: UInt64(replicas), startsFirst: startsFirst))
+        stage.deploy(Stage.service("web", replicas: UInt64(replicas), port: 80))
+        let report = stage.play(
+            Stage.service("web", image: "v2", replicas: UInt64(replicas), port: 80, startsFirst: startsFirst))
         #expect(report.harms == (isOut ? ["outage web"] : []), "\(report.text)")
         #expect(report.text.contains("service web restarts \(replicas) task"))
         #expect(report.isSafe == !isOut)
@@ -154,7 +155,7 @@ private typealias Stage = RehearsalStage
         let (app, cron) = (Stage.service("app", volume: "data"), Stage.service("cron", volume: "data"))
         #expect(stage.play(.service(spec: app), .service(spec: cron)).harms == [])
         stage.deploy(app, cron)
-        #expect(stage.play(Stage.service("cron", image: "v2", volume: "data")).harms == ["outage cron"])
+        #expect(stage.play(Stage.service("cron", image: "v2", volume: "data")).isSafe)
     }
 
     @Test func `data that is left behind or loses its backup is harm`() {
@@ -162,7 +163,7 @@ private typealias Stage = RehearsalStage
         let backup = ["backup.schedule": "@yearly", "backup.target": "offsite"]
         stage.deploy(Stage.service("db", volume: "data", backup))
         #expect(stage.play(Stage.service("db", volume: "data")).harms == ["backup db"])
-        #expect(stage.play(Stage.service("db", volume: "other", backup)).harms == ["data-loss db", "outage db"])
+        #expect(stage.play(Stage.service("db", volume: "other", backup)).harms == ["data-loss db"])
         #expect(stage.play(Stage.service("db")).text.contains("the new tasks do not have volume data at /data"))
     }
 
@@ -174,7 +175,7 @@ private typealias Stage = RehearsalStage
         }
         var stage = Stage(nodes: 2)
         stage.deploy(service("db", at: "/data"))
-        #expect(stage.play(service("db", at: nil)).harms == ["outage db"])
+        #expect(stage.play(service("db", at: nil)).harms == [])
         var task: SwarmTask = try #require(stage.store.servingTasks(of: "db").first)
         task.status.mounts = [MountFinding(path: "/data", place: .disk, source: "/srv")]
         task.status.mounts?[0].isWritten = true
@@ -213,9 +214,9 @@ private typealias Stage = RehearsalStage
         stage.deploy(.createNetwork(spec: NetworkSpec(name: "back")))
         var user = Stage.service("user")
         user.taskTemplate.networks = [NetworkAttachmentConfig(target: "back")]
-        stage.deploy(user, Stage.service("web"))
+        stage.deploy(user, Stage.service("web", port: 80))
         let report = stage.play(
-            .service(spec: Stage.service("web", image: "v2")), .remove(kind: .network, name: "back"))
+            .service(spec: Stage.service("web", image: "v2", port: 80)), .remove(kind: .network, name: "back"))
         #expect(report.findings(.refusal).map(\.kind) == [.prune] && report.harms == ["outage web"])
     }
 
@@ -232,7 +233,7 @@ private typealias Stage = RehearsalStage
 
     @Test func `a drain moves data, and needs another node`() {
         var stage = Stage(nodes: 2)
-        stage.deploy(Stage.service("db", volume: "data"), Stage.service("web", replicas: 2, port: 80))
+        stage.deploy(Stage.service("db", volume: "data", port: 5432), Stage.service("web", replicas: 2, port: 80))
         let (own, other) = stage.node(of: "db") == "n1" ? ("n1", "n2") : ("n2", "n1")
         let report = stage.play(stage.drain(own))
         #expect(report.harms == ["outage db"], "\(report.text)")
@@ -252,7 +253,8 @@ private typealias Stage = RehearsalStage
     @Test(arguments: [VolumeLossPolicy.wait, .startEmpty])
     func `a node's death follows the volume's policy`(policy: VolumeLossPolicy) {
         var stage = Stage(nodes: 3, managers: 3, onLoss: policy)
-        stage.deploy(Stage.service("db", volume: "data", ["reschedule.after": "1h"]), Stage.service("web", replicas: 3))
+        stage.deploy(Stage.service("db", volume: "data", port: 5432, ["reschedule.after": "1h"]))
+        stage.deploy(Stage.service("web", replicas: 3))
         let report = stage.lose(stage.node(of: "db"))
         #expect(report.text.contains("volume data starts empty") == (policy == .startEmpty), "\(report.text)")
         #expect(report.text.contains("service db is left with no serving task") == (policy == .wait))

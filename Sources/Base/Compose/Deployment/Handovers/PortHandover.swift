@@ -28,22 +28,6 @@ package struct PortHandover: Sendable, Equatable {
         }
     }
 
-    /// One line for each service that needs a port of one that has left the files, but is not pruned.
-    static func errors(_ plan: StackPlan, over state: StackState) -> [String] {
-        let kept: Set<String> = Set(plan.changes.filter { $0.kind == .service && $0.action == .keep }.map(\.name))
-        let touched: Set<String> = Set(plan.touchedServices)
-        return all(in: plan, over: state).compactMap { handover in
-            // Two ports in host mode conflict only on one node.
-            let wanted: [PortConfig] = plan.services[handover.taker]?.numberedPorts ?? []
-            let exclusive: Set<String> = Set(wanted.filter { !$0.isHostMode }.map(\.address))
-            let ports: [PortConfig] = handover.ports.filter { !$0.isHostMode || exclusive.contains($0.address) }
-            guard kept.contains(handover.giver), touched.contains(handover.taker), !ports.isEmpty else { return nil }
-            let words: String = PortHandover(giver: handover.giver, taker: handover.taker, ports: ports).words
-            return "service \(handover.taker): \(handover.giver) is in no file, but still publishes \(words). "
-                + "Deploy with --prune to remove it, or choose another port"
-        }
-    }
-
     /// The service's present spec without the ports of these handovers.
     static func spec(of service: Service, releasing handovers: [PortHandover]) -> ServiceSpec {
         let released: [PortConfig] = handovers.flatMap(\.ports)

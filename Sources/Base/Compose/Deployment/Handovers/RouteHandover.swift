@@ -7,7 +7,6 @@ struct RouteHandover: Sendable, Equatable {
     private struct Routes {
         /// The settings of each router, service and middleware, by the part of their keys that names it.
         var objects: [String: [String: String]] = [:]
-        var rules: Set<String> = []
         /// The routers, and the host names in their rules.
         var names: Set<String> = []
 
@@ -21,7 +20,6 @@ struct RouteHandover: Sendable, Equatable {
                 let object: String = parts.prefix(4).joined(separator: ".")
                 objects[object, default: [:]][key] = value
                 guard parts[2] == "routers", parts[4] == "rule" else { continue }
-                rules.insert(value)
                 let quoted: [Substring] = value.split(omittingEmptySubsequences: false) { $0 == "`" || $0 == "\"" }
                 let words: [String] = stride(from: 1, to: quoted.count, by: 2).map { quoted[$0].lowercased() }
                 names.formUnion([object] + words.filter { !$0.hasPrefix("/") })
@@ -33,8 +31,6 @@ struct RouteHandover: Sendable, Equatable {
     let taker: String
     /// Whether the two define one object differently. Traefik drops it while both have running tasks.
     let conflicts: Bool
-    /// Whether the taker's rule is one of the giver's.
-    let hasSameRule: Bool
 
     /// By the names of taker and giver. A giver that is in no file is listed even if it stays.
     static func all(in plan: StackPlan, over state: StackState) -> [RouteHandover] {
@@ -49,18 +45,8 @@ struct RouteHandover: Sendable, Equatable {
             return givers.filter { $0.name != taker && !$0.lost.isDisjoint(with: wanted.names) }.map { giver in
                 RouteHandover(
                     giver: giver.name, taker: taker,
-                    conflicts: giver.routes.objects.contains { wanted.objects[$0.key] ?? $0.value != $0.value },
-                    hasSameRule: !giver.routes.rules.isDisjoint(with: wanted.rules))
+                    conflicts: giver.routes.objects.contains { wanted.objects[$0.key] ?? $0.value != $0.value })
             }
-        }
-    }
-
-    /// One line for each route that a service shares with one that has left the files, but is not pruned.
-    static func warnings(_ plan: StackPlan, over state: StackState) -> [String] {
-        let kept: Set<String> = Set(plan.changes.filter { $0.kind == .service && $0.action == .keep }.map(\.name))
-        return all(in: plan, over: state).filter { kept.contains($0.giver) && ($0.conflicts || $0.hasSameRule) }.map {
-            "service \($0.taker): \($0.giver) is in no file, but still has the same route in its Traefik labels, so "
-                + "requests can \($0.conflicts ? "fail" : "go to either"). Deploy with --prune to remove it"
         }
     }
 }

@@ -73,7 +73,8 @@ extension StackVerbs {
                 default: "the previous one"),
             Flag("with-registry-auth", .bool, "Send registry authentication details to Swarm agents"),
             Flag("dry-run", .bool, "Only show the changes (exit status 2 if there are any)"),
-            StackIntent.formatFlag, PlanValues.flag, RollbackImages.flag, StackPreflight.safeFlag, DataPreflight.flag,
+            StackIntent.formatFlag, PlanValues.flag, StackPreflight.imageFlag, StackPreflight.safeFlag,
+            DataPreflight.flag,
         ] + StackDeployment.flags
     ) { invocation in
         let intent = try await rollingBack(invocation)
@@ -114,10 +115,9 @@ extension StackVerbs {
         intent.skipsCanaries = true
         for name in intent.plan.touchedServices { intent.plan.services[name]?.skipReleaseCommand() }
         intent.source = record.source.map { SecretSpec(name: $0) }
-        try await StackAdmission.checkRevision(record, of: stack, intent, invocation.client)
+        try await LimitedRevision.check(record, of: stack, intent, invocation.client)
         intent.logins = try await StackLogins.choose(for: intent, needs: nil, invocation)
-        intent.rehearsal = try await StackPreflight.run(intent, invocation)
-        try await RollbackImages.check(intent, revision: wanted, invocation)
+        intent.rehearsal = try await StackPreflight.run(intent, invocation, isRollback: true)
         return intent
     }
 

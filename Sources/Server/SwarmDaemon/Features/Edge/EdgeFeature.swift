@@ -76,13 +76,12 @@ struct EdgeFeature: DaemonFeature {
     @concurrent nonisolated func warnings(
         about spec: ServiceSpec, rehearsedIn copy: ObjectStore?, _ api: NodeAPI
     ) async -> [String] {
+        // A rehearsal reviews routes itself.
+        guard copy == nil else { return [] }
         let labels: [[String: String]?] = [spec.labels, spec.taskTemplate.containerSpec?.labels]
         guard labels.contains(where: { $0?.keys.contains(where: RouteLabels.isTraefik) == true }) else { return [] }
-        let current: ObjectStore = await view.store
-        var review: RouteReview = RouteReview(copy ?? current)
-        return review.review(spec).problems.map {
-            "service \(spec.name)" + ($0.extent == .warning ? ": " : " has a route that will not work: ") + $0.sentence
-        }
+        var review: RouteReview = RouteReview(await view.store)
+        return review.findings(about: spec, isWritten: true).map(\.sentence)
     }
 
     func diagnose(_ state: inout DaemonState, _ api: NodeAPI) async -> [Finding] {

@@ -1,4 +1,5 @@
 import APITypes
+import Admission
 import Diagnostics
 import DockerAPI
 import EngineHTTP
@@ -14,8 +15,19 @@ import SwarmNode
 
 /// `/swarmd/rehearsal`: plays a change, or a node's death, on a copy of this manager's store.
 struct RehearsalRoutes: DaemonFeature {
+    /// A report, and what the reviews need that follow it.
+    private struct Played: Sendable {
+        var report: RehearsalReport
+        var stack: PlannedStack?
+        /// The written services that nothing has refused.
+        var accepted: [ServiceSpec] = []
+        /// What the policies have refused, for the audit log.
+        var violations: [String] = []
+    }
+
     private static nonisolated let maximumBodyBytes: Int = 8 << 20
     private static nonisolated let timeout: Duration = .seconds(5)
+    private static nonisolated let checkTimeout: Duration = .seconds(20)
 
     private let pool = AsyncPool(PoolLimits("rehearsals on this manager", places: 9, share: 4, reserved: 1, hold: nil))
 
@@ -23,12 +35,14 @@ struct RehearsalRoutes: DaemonFeature {
 
     func addRoutes(to router: inout Router, _ api: NodeAPI) {
         router.on(.POST, "/swarmd/rehearsal", access: .deployer, stacks: .filtered) { request in
-            let steps: [RehearsalRequest.Step] = try await Self.steps(of: request)
+            let body: RehearsalRequest = try await Self.body(of: request)
             let store: ObjectStore = try await api.read()
-            for step in steps { try Self.requireRights(for: step, request, in: store) }
-            return try await rehearse(on: store, for: request.principal, api) { [principal = request.principal] in
-                await Self.play(steps, in: $0, as: principal, api)
+            for step in body.steps { try Self.requireRights(for: step, request, in: store) }
+            let principal: Principal = request.principal
+            let played: Played = await rehearse(on: store, for: principal, api, hasSteps: !body.steps.isEmpty) {
+                await Self.play(body, in: $0, as: principal, api)
             }
+            return try .report(await Self.review(played, of: body, VolumeScope(principal, store), api))
         }
         router.on(.GET, "/swarmd/rehearsal", access: .viewer, stacks: .filtered) { request in
             guard let name = request.value("without"), !name.isEmpty else {
@@ -36,40 +50,51 @@ struct RehearsalRoutes: DaemonFeature {
             }
             let store: ObjectStore = try await api.read()
             let node: ObjectID = try VolumeScope(request.principal, store).node(name)
-            return try await rehearse(on: store, for: request.principal, api) { $0.play(losing: node) }
+            let played: Played = await rehearse(on: store, for: request.principal, api) {
+                Played(report: $0.play(losing: node))
+            }
+            return try .report(played.report)
         }
     }
 
     /// Runs on a thread of its own with a low priority, so that it delays neither Raft nor the planner.
+    ///
+    /// Without a place in the pool, only the checks that judge the writes together are made.
     private nonisolated func rehearse(
-        on store: ObjectStore, for principal: Principal, _ api: NodeAPI,
-        _ body: @Sendable (Rehearsal) async -> RehearsalReport
-    ) async throws -> Response {
+        on store: ObjectStore, for principal: Principal, _ api: NodeAPI, hasSteps: Bool = true,
+        _ body: @Sendable (Rehearsal) async -> Played
+    ) async -> Played {
+        guard hasSteps else { return await body(Rehearsal(store, at: api.now(), for: principal)) }
         let place: AsyncPool.Place
         do { place = try pool.take(for: principal.poolOwner) } catch {
-            var report: RehearsalReport = .init()
-            report.incomplete = error.message
-            return try .report(report)
+            var limits = Rehearsal.Limits()
+            limits.maximumPlans = 0
+            limits.haveChecksExpired = { true }
+            var played: Played = await body(Rehearsal(store, at: api.now(), for: principal, limits: limits))
+            played.report.incomplete = error.message
+            return played
         }
         defer { place.release() }
         let loads: [ObjectID: NodeLoad] = await NodeLoadExchange.fetch(api.node.nodeCalls, api.node.driver)
-        let report: RehearsalReport = await withTaskExecutorPreference(BlockingThread(niceness: 5)) {
+        return await withTaskExecutorPreference(BlockingThread(niceness: 5)) {
             var limits: Rehearsal.Limits = .init()
-            let end: ContinuousClock.Instant = .now + Self.timeout
-            limits.hasExpired = { ContinuousClock.now > end || Task.isCancelled }
+            let start: ContinuousClock.Instant = .now
+            limits.hasExpired = { ContinuousClock.now > start + Self.timeout || Task.isCancelled }
+            limits.haveChecksExpired = { ContinuousClock.now > start + Self.checkTimeout || Task.isCancelled }
             return await body(Rehearsal(store, at: api.now(), for: principal, loads: loads, limits: limits))
         }
-        return try .report(report)
     }
 
     /// Adds what a write gets from this daemon before and after the leader has seen it.
     @concurrent private static nonisolated func play(
-        _ steps: [RehearsalRequest.Step], in start: Rehearsal, as principal: Principal, _ api: NodeAPI
-    ) async -> RehearsalReport {
+        _ body: RehearsalRequest, in start: Rehearsal, as principal: Principal, _ api: NodeAPI
+    ) async -> Played {
         var rehearsal: Rehearsal = start
-        var written: [(step: RehearsalRequest.Step, spec: ServiceSpec)] = []
-        for step in steps {
+        let verdicts: [Verdict] = rehearsal.check(body)
+        var written: [String: ServiceSpec] = [:]
+        for step in body.steps {
             guard let request = rehearsal.request(for: step) else { continue }
+            var code: ChangeFinding.Code?
             do throws(SwarmError) {
                 if case .service(let spec) = step {
                     let visible = Visibility(principal, rehearsal.store)
@@ -79,25 +104,56 @@ struct RehearsalRoutes: DaemonFeature {
                     try visible.requireNetworks(of: spec, replacing: own?.spec)
                 }
                 var caller: Principal = principal
-                for feature in api.node.features { caller = try await feature.willRehearse(request, as: caller) }
+                for feature in api.node.features {
+                    code = feature is JobFeature ? .job : nil
+                    caller = try await feature.willRehearse(request, as: caller)
+                }
                 let warnings: [String] = try await api.review(request)
                 guard rehearsal.submit(request, for: step, as: caller) else { continue }
                 rehearsal.warn(warnings, about: step)
-                if case .service(let spec) = step { written.append((step, spec)) }
-            } catch { rehearsal.refuse(step, error) }
+                if case .service(let spec) = step { written[spec.name] = spec }
+            } catch { rehearsal.refuse(step, error, code: code) }
         }
-        for (step, spec) in written {
+        for spec in written.values {
             for feature in api.node.features {
-                rehearsal.warn(await feature.warnings(about: spec, rehearsedIn: rehearsal.store, api), about: step)
+                let warnings: [String] = await feature.warnings(about: spec, rehearsedIn: rehearsal.store, api)
+                rehearsal.warn(warnings, about: .service(spec: spec))
             }
         }
         let harms: [DataHarm] = rehearsal.dataHarms
         let names: [String] = Set(harms.flatMap(\.volumes)).sorted()
-        guard !names.isEmpty else { return rehearsal.finish(harms) }
-        return rehearsal.finish(harms, given: await api.contents(ofVolumes: names, for: principal))
+        let contents: VolumeContents =
+            names.isEmpty ? VolumeContents() : await api.contents(ofVolumes: names, for: principal)
+        let report: RehearsalReport = rehearsal.finish(harms, given: contents)
+        let accepted: [ServiceSpec] = (body.writes.services ?? []).filter {
+            rehearsal.accepts(service: $0.name) && principal.covers(stack: $0.labels?[StackLabel.namespace])
+        }
+        return Played(
+            report: report, stack: rehearsal.stack, accepted: accepted,
+            violations: verdicts.compactMap(\.summary) + rehearsal.imageRefusals)
     }
 
-    private static nonisolated func steps(of request: Request) async throws -> [RehearsalRequest.Step] {
+    /// These reviews wait for registries and nodes, so they count neither for the pool nor for the rehearsal's time.
+    @concurrent private static nonisolated func review(
+        _ played: Played, of body: RehearsalRequest, _ scope: VolumeScope, _ api: NodeAPI
+    ) async -> RehearsalReport {
+        var report: RehearsalReport = played.report
+        var found: [ChangeFinding] = []
+        let images = RehearsedImages(logins: body.logins ?? [:], principal: scope.principal, api: api)
+        if body.logins != nil { found = await images.refusals(of: played.accepted, in: scope.store) }
+        RequestNotes.note("rehearsal", refusing: body.writes, played.violations + found.map(\.text))
+        if body.stack?.checksImages == true { found += await images.availability(of: played.accepted, in: scope.store) }
+        if body.stack != nil { report.mounts = [] }
+        if body.stack?.listsMounts == true, let stack = played.stack {
+            let review = await MountRoutes(api: api).review(stack, scope)
+            report.mounts = review.mounts
+            found += review.findings
+        }
+        report.add(found)
+        return report
+    }
+
+    private static nonisolated func body(of request: Request) async throws -> RehearsalRequest {
         let data: Data = Data(try await request.body.collect(upTo: maximumBodyBytes).readableBytesView)
         guard let body = try? JSONDecoder().decode(RehearsalRequest.self, from: data),
             body.steps.count <= Rehearsal.maximumSteps
@@ -106,7 +162,7 @@ struct RehearsalRoutes: DaemonFeature {
                 .invalidArgument,
                 "cannot rehearse: send a JSON object with at most \(Rehearsal.maximumSteps) known writes as Steps")
         }
-        return body.steps
+        return body
     }
 
     /// Those of the routes that make the real write.

@@ -8,7 +8,7 @@ import SwarmNode
 /// Holds the images of services, containers and builds to the swarm's image policies.
 struct ImagePolicyFeature: DaemonFeature {
     let containers: ContainerImageGate
-    private let services: ServiceImageGate
+    nonisolated let services: ServiceImageGate
 
     init(_ node: NodeParts) {
         let checker = ImageChecker(node.context)

@@ -24,15 +24,22 @@ struct ImageQuestion {
         if !request.principal.covers(stack: stack) {
             try request.requireAllStacks(to: "look for the image of a service outside its stacks")
         }
-        let store: ObjectStore = try await api.read()
-        var login: String? = request.head.headers.first(name: "x-registry-auth")
+        self.init(spec, login: request.head.headers.first(name: "x-registry-auth"), in: try await api.read())
+    }
+
+    /// The caller must have the right to the spec's stack.
+    init(_ spec: ServiceSpec, login: String?, in store: ObjectStore) {
+        self.spec = spec
+        self.store = store
         // A stored login goes only to the registry that it is for.
-        if login == nil, let old = store.services.named(spec.name), old.spec.labels?[StackLabel.namespace] == stack,
+        if login == nil, let old = store.services.named(spec.name),
+            old.spec.labels?[StackLabel.namespace] == spec.labels?[StackLabel.namespace],
             Self.registry(of: old.spec) == Self.registry(of: spec)
         {
-            login = old.registryAuth
+            self.login = old.registryAuth
+        } else {
+            self.login = login
         }
-        (self.spec, self.store, self.login) = (spec, store, login)
     }
 
     private static func registry(of spec: ServiceSpec) -> String? {

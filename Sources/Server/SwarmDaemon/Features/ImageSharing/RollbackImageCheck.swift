@@ -49,7 +49,7 @@ struct RollbackImageCheck: Sendable {
             "cannot roll back service \(spec.name): \(reason). Or choose an image with `service update --image`")
     }
 
-    private func report(on spec: ServiceSpec, login: String?, in store: ObjectStore) async -> ImageAvailabilityReport {
+    func report(on spec: ServiceSpec, login: String?, in store: ObjectStore) async -> ImageAvailabilityReport {
         guard let image = Self.image(of: spec), let key = ImageKey(image) else { return ImageAvailabilityReport() }
         let nodes: [Node] = store.nodes.sorted
         let answers: [ObjectID: Result<ImagePresence, SwarmError>] = await api.node.nodeCalls.callAll(

@@ -1,4 +1,5 @@
 import APITypes
+import Admission
 import EngineHTTP
 import FoundationEssentials
 import NIOCore
@@ -13,6 +14,21 @@ import SwarmNode
 
 /// `/swarmd/mounts`: the verdicts of the services' mounts, as they are and as a deployment would leave them.
 struct MountRoutes: Sendable {
+    /// The services of a deployment, and the store with them.
+    private struct Planned {
+        let services: [Service]
+        let store: ObjectStore
+        /// By the image.
+        let imageVolumes: [String: [String]]
+
+        func mounts(_ facts: VolumeFacts) -> [MountVerdict] {
+            services.flatMap { service -> [MountVerdict] in
+                let paths: [String]? = service.spec.taskTemplate.containerSpec?.image.flatMap { imageVolumes[$0] }
+                return MountJudge(service, facts).verdicts(imageVolumes: paths ?? [])
+            }
+        }
+    }
+
     private static let maximumBodyBytes: Int = 8 << 20
     private static let maximumServices: Int = 1000
 
@@ -73,7 +89,45 @@ struct MountRoutes: Sendable {
         return report
     }
 
+    /// The mounts of a stack's services after a deployment, and their old warnings, which no write returns.
+    func review(_ stack: PlannedStack, _ scope: VolumeScope) async
+        -> (mounts: [MountVerdict], findings: [ChangeFinding])
+    {
+        var body = MountReview(services: stack.services)
+        body.removed = stack.ended
+        let planned: Planned = await plan(body, scope)
+        let mounts: [MountVerdict] = planned.mounts(VolumeFacts(planned.store))
+        let before = VolumeFacts(scope.store)
+        let known: Set<String> = Set(stack.deployed.flatMap { MountJudge($0, before).verdicts() }.flatMap(\.warnings))
+        var found: [(service: String, text: String)] = mounts.flatMap { mount in
+            mount.warnings.filter(known.contains).map { (service: mount.service, text: $0) }
+        }
+        let preview = RetentionPreview(scope: VolumeScope(scope.principal, planned.store))
+        for spec in stack.kept.map(\.spec) where spec.options.backupTarget != nil {
+            let lines: [String] = await preview.lines(for: ShorterRetention.all(of: spec, in: planned.store), api)
+            let paces: [String] = FasterSchedule.all(of: spec, in: planned.store).map(\.effect)
+            found += (lines + paces).map { (service: spec.name, text: $0) }
+        }
+        return (mounts, found.map { ChangeFinding(.warning, .mount, service: $0.service, $0.text) })
+    }
+
     private func review(_ body: MountReview, _ scope: VolumeScope) async -> MountReport {
+        let planned: Planned = await plan(body, scope)
+        let facts = VolumeFacts(planned.store)
+        var report = MountReport()
+        report.mounts = planned.mounts(facts)
+        var warnings: [String] = DataRisks(in: scope.store, for: scope.principal).warnings(
+            about: planned.services, facts)
+        let specs: [ServiceSpec] = planned.services.map(\.spec)
+        let preview = RetentionPreview(scope: VolumeScope(scope.principal, planned.store))
+        let shorter: [ShorterRetention] = specs.flatMap { ShorterRetention.all(of: $0, in: planned.store) }
+        warnings += report.mounts.flatMap(\.warnings) + (await preview.lines(for: shorter, api))
+        warnings += specs.flatMap { FasterSchedule.all(of: $0, in: planned.store) }.map(\.effect)
+        report.warnings = warnings.withoutRepeats
+        return report
+    }
+
+    private func plan(_ body: MountReview, _ scope: VolumeScope) async -> Planned {
         var draft = StoreDraft(scope.store, maximumActions: .max)
         for service in (body.removed ?? []).compactMap(scope.store.services.named)
         where scope.includes(service: service.id) {
@@ -105,14 +159,7 @@ struct MountRoutes: Sendable {
             let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
             if paths[image] == nil { paths[image] = await imageVolumes(of: image) }
         }
-        var report: MountReport = Self.report(on: services, imageVolumes: paths, scope, after: draft.store)
-        var warnings: [String] = report.warnings
-        let preview = RetentionPreview(scope: VolumeScope(scope.principal, draft.store))
-        let shorter: [ShorterRetention] = services.flatMap { ShorterRetention.all(of: $0.spec, in: draft.store) }
-        warnings += report.mounts.flatMap(\.warnings) + (await preview.lines(for: shorter, api))
-        warnings += services.flatMap { FasterSchedule.all(of: $0.spec, in: draft.store) }.map(\.effect)
-        report.warnings = warnings.withoutRepeats
-        return report
+        return Planned(services: services, store: draft.store, imageVolumes: paths)
     }
 
     /// A spec that admission has not seen must not tell its sender about another stack's volume.
@@ -122,20 +169,6 @@ struct MountRoutes: Sendable {
         for service in services { mounts.replace(mountsOf: service.id, with: VolumeMount.all(of: service)) }
         let foreign: [TrackedVolume] = scope.store.volumes.all.filter { !scope.principal.covers(stack: $0.stack) }
         return Set(foreign.flatMap { mounts.users(of: $0.name) }.map(\.service))
-    }
-
-    /// `imageVolumes` are by the image.
-    private static func report(
-        on services: [Service], imageVolumes: [String: [String]], _ scope: VolumeScope, after: ObjectStore
-    ) -> MountReport {
-        var report = MountReport()
-        let facts: VolumeFacts = VolumeFacts(after)
-        report.mounts = services.flatMap { service in
-            let image: String = service.spec.taskTemplate.containerSpec?.image ?? ""
-            return MountJudge(service, facts).verdicts(imageVolumes: imageVolumes[image] ?? [])
-        }
-        report.warnings = DataRisks(in: scope.store, for: scope.principal).warnings(about: services, facts)
-        return report
     }
 
     /// Empty unless this node has the image.

@@ -1,24 +1,26 @@
+import SwarmCore
 package import SwarmModel
 
-/// Finds what a stack's services need and no node provides.
+/// Finds what services need and no node provides.
 ///
 /// These are warnings: as in Docker, the tasks stay pending until a node that fits joins or gets the label or plugin.
-/// Load is left out, because it changes while the stack is deployed.
-package enum PlacementCheck {
+/// Load is left out, because only a rehearsal's planner knows it.
+package enum NodeFit {
     private struct Requirement {
         /// Completes "no available node …".
         var words: String
         var isMet: (Node) -> Bool
     }
 
-    /// One line for each unmet requirement of each service.
-    package static func warnings(_ specs: StackSpecs, nodes: [Node]) -> [String] {
+    /// Returns a finding for each unmet requirement of each service.
+    package static func findings(about specs: [ServiceSpec], on nodes: [Node]) -> [ChangeFinding] {
         let available = nodes.filter { $0.status.state == "ready" && $0.spec.availability == "active" }
-        let services = specs.services.map(\.spec).filter { $0.mode.replicated?.replicas != 0 }
-        guard !available.isEmpty else {
-            return services.isEmpty ? [] : ["no node is ready and active, so no task of the stack can start"]
+        return specs.filter { $0.mode.replicated?.replicas != 0 && !$0.isExternal }.flatMap { spec -> [ChangeFinding] in
+            let texts: [String] =
+                available.isEmpty
+                ? ["no node is ready and active, so no task can start"] : problems(of: spec, on: available)
+            return texts.map { ChangeFinding(.warning, .pending, service: spec.name, "service \(spec.name): \($0)") }
         }
-        return services.flatMap { spec in problems(of: spec, on: available).map { "service \(spec.name): \($0)" } }
     }
 
     private static func problems(of spec: ServiceSpec, on nodes: [Node]) -> [String] {
@@ -70,7 +72,7 @@ package enum PlacementCheck {
         var result: [Requirement] = []
         if let cpus = reserved.nanoCPUs {
             result.append(
-                Requirement(words: "has \(GoNumber.format(Double(cpus) / 1e9)) CPUs to reserve") {
+                Requirement(words: "has \(Self.count(nanoCPUs: cpus)) CPUs to reserve") {
                     $0.description.resources.nanoCPUs ?? 0 >= cpus
                 })
         }
@@ -89,7 +91,11 @@ package enum PlacementCheck {
         return result
     }
 
-    /// Clients do not see a device's aliases, so a name counts as one device of its kind.
+    private static func count(nanoCPUs: Int64) -> String {
+        nanoCPUs.isMultiple(of: 1_000_000_000) ? "\(nanoCPUs / 1_000_000_000)" : "\(Double(nanoCPUs) / 1e9)"
+    }
+
+    /// A device's aliases are left out, so a name counts as one device of its kind.
     private static func device(_ claim: DeviceClaim) -> Requirement {
         Requirement(words: "has the CDI devices \(claim)") { node in
             let offered = (node.description.resources.genericResources ?? []).compactMap(\.named?.kind)
