@@ -57,7 +57,8 @@ enum StackPreflight {
         guard let report = intent.rehearsal?.report, report.incomplete == nil else {
             return DataPreflight.query(invocation)
         }
-        let told: Query = [RehearsalRequest.rehearsedParameter: "true"]
+        // A manager of release 0.5 lists no mounts, and would warn of the parameter.
+        let told: Query = report.mounts == nil ? [:] : [RehearsalRequest.rehearsedParameter: "true"]
         return invocation.isOn(DataPreflight.flag.name) ? DataPreflight.query(invocation, adding: told) : told
     }
 

@@ -103,7 +103,8 @@ struct RouteFields: Sendable {
         (
             ["POST /services/create", "POST /services/{id}/update"],
             body(
-                .service, query: "version registryAuthFrom rollback fileLabels fileKeys \(DataConsent.parameter)", .list
+                .service,
+                query: "version registryAuthFrom rollback fileLabels fileKeys rehearsed \(DataConsent.parameter)", .list
             )
         ),
         (["GET /services/{id}"], query("insertDefaults")),

@@ -111,7 +111,7 @@ END
 VERSION=1 ends 0 ctl stack deploy --resolve-image never -c "$files/app.yml" app
 for name in app_web app_worker; do eventually 30 "the task of $name" runs $name 1; done
 VERSION=2 ends 0 ctl stack deploy --safe --resolve-image never -c "$files/app.yml" app
-lacks err Harm
+lacks err 'Harm|no effect'
 ctl stack rm app >/dev/null
 ctl token rm play-ci play-viewer >/dev/null
 ctl service rm private_db >/dev/null
