@@ -18,7 +18,7 @@ package enum AffinityConflict: Sendable, Equatable {
     }
 }
 
-/// Checks the `placement.*` and `rebalance` labels, for the leader and for a stack's plan.
+/// Checks the `placement.*` and `rebalance` labels.
 package enum PlacementValidation {
     /// The service object lists the node of each sticky slot.
     package static let maximumStickySlots: UInt64 = 1000
@@ -35,21 +35,6 @@ package enum PlacementValidation {
     ) -> [(label: String, target: ResolvedTarget)] {
         let known = old.map(targets) ?? []
         return targets(of: spec).filter { new in !known.contains { $0 == new } }
-    }
-
-    /// One line for each service of a stack that the leader would refuse. `stored` are the services that exist.
-    package static func errors(of specs: [ServiceSpec], over stored: [ServiceSpec]) -> [String] {
-        func byName(_ specs: [ServiceSpec]) -> [String: ServiceSpec] {
-            Dictionary(specs.map { ($0.name.lowercased(), $0) }) { _, last in last }
-        }
-        let (before, after) = (byName(stored), byName(stored + specs))
-        var graph = AffinityGraph()
-        for spec in after.values { graph.add(spec) { after[$0] } }
-        return specs.compactMap { spec in
-            let (name, old) = (spec.name.lowercased(), before[spec.name.lowercased()])
-            let conflict = newTargets(of: spec, replacing: old).isEmpty ? nil : graph.conflict(involving: name)
-            return (problem(of: spec, replacing: old) ?? conflict?.message()).map { "service \(spec.name): \($0)" }
-        }
     }
 
     private static func targets(of spec: ServiceSpec) -> [(label: String, target: ResolvedTarget)] {

@@ -15,7 +15,21 @@ private func graph(_ specs: ServiceSpec...) -> AffinityGraph {
 }
 
 private func errors(_ specs: ServiceSpec..., over stored: [ServiceSpec] = []) -> String {
-    PlacementValidation.errors(of: specs, over: stored).joined(separator: "\n")
+    errors(of: specs, over: stored).joined(separator: "\n")
+}
+
+/// One line for each of these services that the leader would refuse. `stored` are the services that exist.
+private func errors(of specs: [ServiceSpec], over stored: [ServiceSpec]) -> [String] {
+    let after = Dictionary((stored + specs).map { ($0.name.lowercased(), $0) }) { _, last in last }
+    var graph = AffinityGraph()
+    for spec in after.values { graph.add(spec) { after[$0] } }
+    return specs.compactMap { spec -> String? in
+        let old: ServiceSpec? = stored.last { $0.name == spec.name }
+        let isTied: Bool = !PlacementValidation.newTargets(of: spec, replacing: old).isEmpty
+        let conflict: AffinityConflict? = isTied ? graph.conflict(involving: spec.name.lowercased()) : nil
+        let problem: String? = PlacementValidation.problem(of: spec, replacing: old) ?? conflict?.message()
+        return problem.map { "service \(spec.name): \($0)" }
+    }
 }
 
 @Suite struct PlacementValidationTests {
@@ -51,7 +65,7 @@ private func errors(_ specs: ServiceSpec..., over stored: [ServiceSpec] = []) ->
             spec("c", ["placement.avoid": "d"]),
         ]
         let added = specs.remove(at: last)
-        #expect(PlacementValidation.errors(of: specs, over: []).isEmpty)
+        #expect(errors(of: specs, over: []).isEmpty)
         #expect(errors(added, over: specs).contains("a must share a node with c and d, but c avoids d"))
     }
 
@@ -64,8 +78,8 @@ private func errors(_ specs: ServiceSpec..., over stored: [ServiceSpec] = []) ->
 
     @Test func `a chain of services has a limit`() {
         let chain = (1...AffinityGraph.maximumGroupSize).map { spec("s\($0)", ["placement.with": "s\($0 + 1)"]) }
-        #expect(PlacementValidation.errors(of: chain.dropLast(), over: []).isEmpty)
-        #expect(PlacementValidation.errors(of: chain, over: []).first?.contains("more than 64 services") == true)
+        #expect(errors(of: chain.dropLast(), over: []).isEmpty)
+        #expect(errors(of: chain, over: []).first?.contains("more than 64 services") == true)
     }
 
     @Test func `labels that do not suit the service are refused, unless it has them already`() {
