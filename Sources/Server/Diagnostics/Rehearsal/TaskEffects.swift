@@ -126,13 +126,23 @@ struct TaskEffects {
                 others += UpdateFindings(service: service, survey: survey, context: context).findings
             }
         }
+        let isWaitHarm: Bool = isShort && pending.isEmpty || isSecondServer(service, context)
         var found: [ChangeFinding] =
             pending.map { finding(isShort ? .harm : .warning, .pending, from: $0) }
-            + others.map { finding(isShort && pending.isEmpty ? .harm : .warning, .waiting, from: $0) }
+            + others.map { finding(isWaitHarm ? .harm : .warning, .waiting, from: $0) }
         if service.spec.isGlobal, !service.spec.isJob, survey.liveTasks(of: service.id, in: swarm.store).isEmpty {
             found.append(finding(.warning, .waiting, "service \(name) is global, but no available node suits it"))
         }
         return found
+    }
+
+    /// Such a server waits, and can take the database's files from the working one when that restarts.
+    private func isSecondServer(_ service: Service, _ context: ExplainContext) -> Bool {
+        guard trace.written.contains(name) else { return false }
+        return context.store.containsTask(ofService: service.id) { task in
+            guard case .database? = TaskWait(task, slot: [task], context) else { return false }
+            return true
+        }
     }
 
     private func context(_ store: ObjectStore, at time: Timestamp) -> ExplainContext {
