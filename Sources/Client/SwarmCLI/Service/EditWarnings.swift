@@ -6,15 +6,19 @@ import SwarmModel
 
 /// Says which parts of a change will have no effect.
 enum EditWarnings {
-    /// For `stack deploy`, `stack plan` and `stack rollback`.
-    static func lines(_ intent: StackIntent, _ invocation: Invocation) async -> [String] {
+    /// For `stack deploy`, `stack plan` and `stack rollback`. Returns the objects that stay other than asked.
+    @discardableResult
+    static func report(on intent: StackIntent, _ invocation: Invocation) async -> [String] {
         let (specs, state): (StackSpecs, StackState) = (intent.specs, intent.snapshot.state)
         let onNodes: VolumeComparison = await comparison(specs.services.map(\.spec), invocation.client)
         let order: DeploymentOrder = DeploymentOrder(
             specs, intent.plan, over: state, awaitsAll: StackDeployment.asksToWait(invocation))
         let volumes: [String] = UnappliedEdits.volumes(
             of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
-        return (UnappliedEdits.networks(specs, over: state) + volumes + order.warnings).map(\.printable)
+        for line in UnappliedEdits.networks(specs, over: state) + volumes + order.warnings {
+            invocation.console.complain(line.printable)
+        }
+        return UnappliedEdits.shortfalls(specs, over: state, onNodes: onNodes)
     }
 
     /// For `service update`, which turns `old` into `new`.

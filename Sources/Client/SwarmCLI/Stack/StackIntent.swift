@@ -68,6 +68,7 @@ struct StackIntent {
         intent.shortfalls = outdated.map { "the image of service \($0)" }
         intent.source = try await invocation.hosted?.sourceSecret(of: project, snapshot, invocation)
         intent.logins = try await StackLogins.choose(for: intent, needs: needs, invocation)
+        intent.shortfalls += await EditWarnings.report(on: intent, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation)
         try StackPreflight.requireSurvival(of: source.restricted, in: intent.rehearsal, invocation)
         return intent

@@ -14,7 +14,6 @@ enum StackPreflight {
     static func run(_ intent: StackIntent, _ invocation: Invocation, isRollback: Bool = false) async throws -> Rehearsal
     {
         let isPlan: Bool = Self.isPlan(invocation)
-        for warning in await EditWarnings.lines(intent, invocation) { invocation.console.complain(warning) }
         var request = RehearsalRequest(
             specs: intent.specs, plan: intent.plan, over: intent.snapshot.state,
             awaitsAll: StackDeployment.asksToWait(invocation))

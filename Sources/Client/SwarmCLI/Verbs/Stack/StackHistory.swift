@@ -117,6 +117,7 @@ extension StackVerbs {
         intent.source = record.source.map { SecretSpec(name: $0) }
         try await LimitedRevision.check(record, of: stack, intent, invocation.client)
         intent.logins = try await StackLogins.choose(for: intent, needs: nil, invocation)
+        await EditWarnings.report(on: intent, invocation)
         intent.rehearsal = try await StackPreflight.run(intent, invocation, isRollback: true)
         return intent
     }
