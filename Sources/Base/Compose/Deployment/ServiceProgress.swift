@@ -36,6 +36,10 @@ package struct ServiceProgress: Sendable, Equatable {
     /// Whether the canary waits at a manual step. The service serves, and a deployment does not wait any longer.
     package var isHeld = false
 
+    /// Says that a task's latest health check has failed, although the task may still serve.
+    package var failedCheck: String? {
+        tasks.first { Self.isWanted($0) && $0.status.reason == .failingHealthCheck }?.status.message
+    }
     package var updateReason: StatusReason? { service.updateStatus?.reason }
     /// Whether all that its spec asks for is there, whatever an update before has come to.
     package var isInPlace: Bool { isSettled || !isJob && (isRunning || isCompleted) }
@@ -109,6 +113,7 @@ package struct ServiceProgress: Sendable, Equatable {
         default: break
         }
         if updateReason == .canaryQuarantined { failure = message }
+        complaint = complaint ?? failedCheck
         if updateReason == .releaseCommandRunning { complaint = message }
         if wanted > 0 && completed >= wanted && live.isEmpty {
             (isCompleted, isSettled) = (true, !isUpdating)

@@ -6,6 +6,8 @@ package struct Settling: Sendable {
     package enum State: Sendable, Equatable {
         /// Its tasks have to run for this much longer.
         case monitoring(Duration)
+        /// A task has failed a health check, and has retries left.
+        case checking
         /// Its verdict may still improve.
         case awaitingClients
         case over
@@ -50,6 +52,10 @@ package struct Settling: Sendable {
         let monitored: Duration = Self.monitoring(of: seen, isNew: hasNewTask) - begun.age
         let left: Duration = max(monitored, shortestWatch(of: seen, hasNewTask: hasNewTask)) - watched
         guard left <= .zero else { return .monitoring(left) }
+        // The next checks either pass, or stop the task.
+        if seen.failedCheck != nil, service.spec.options.updateDeadline.map({ watched < $0 }) != false {
+            return .checking
+        }
         guard let verdict = seen.verdict else { return .over }
         return isPending(verdict, service.spec, watched: watched, age: begun.age + watched) ? .awaitingClients : .over
     }

@@ -43,6 +43,7 @@ enum TaskBars {
             let seconds: Int64 = left.wholeNanoseconds.saturatingAdd(999_999_999) / 1_000_000_000
             return "Waiting \(seconds) seconds to verify that tasks are stable..."
         }
+        if state == .checking, let text = seen.failedCheck { return text }
         if let verdict = seen.verdict,
             state == .awaitingClients || verdict.concernsClients && ![.healthy, .running].contains(verdict.state)
         {

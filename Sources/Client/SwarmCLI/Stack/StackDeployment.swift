@@ -236,7 +236,7 @@ struct StackDeployment {
         for service in intent.specs.services {
             guard let stage = rollout.stage(service.key), let progress = follower.seen[service.key] else { continue }
             guard rollout.isOpen(service.key), stage == .rolling || stage == .settled else { continue }
-            var note: String = progress.isInPlace || progress.canary != nil ? "" : progress.complaint ?? ""
+            var note: String = progress.isInPlace || progress.canary != nil ? progress.failedCheck ?? "" : progress.complaint ?? ""
             if note.isEmpty, let verdict = progress.verdict, verdict.concernsClients,
                 verdict.state != .starting || verdict.reason != .notListening
             {

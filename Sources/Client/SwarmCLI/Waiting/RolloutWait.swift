@@ -48,7 +48,7 @@ struct RolloutWait {
         for step in rollout.settled { settle(step) }
         let isWatched: Bool = rollout.settled.allSatisfy { step in
             // The tasks run, so at the timeout the verdicts decide.
-            states[step.key] == .over || states[step.key] == .awaitingClients && wait.isOverdue
+            states[step.key] == .over || wait.isOverdue && [.awaitingClients, .checking].contains(states[step.key])
         }
         let isOver: Bool = rollout.hasFailed || rollout.isSettled && isWatched && deadEnd == nil
         await pulls.refresh(wait.invocation, isDone: isOver || rollout.isSettled)

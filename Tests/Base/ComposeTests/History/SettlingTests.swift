@@ -115,6 +115,13 @@ import Testing
         #expect(scene.progress.verdict?.failsDeployment(of: scene.service.spec) == false)
     }
 
+    @Test func `a task that is failing its health check holds the wait`() {
+        var scene = Scene(startedAt: 900)
+        scene.tasks[0].status.message = "health check failed (1 of 3)"
+        scene.tasks[0].status.reason = .failingHealthCheck
+        #expect(scene.progress.complaint == "health check failed (1 of 3)" && scene.seconds() == 600)
+    }
+
     @Test func `one way in that works is enough`() {
         var scene = Scene(startedAt: 900)
         scene.judge(.degraded, .loopbackOnly)
