@@ -15,17 +15,19 @@ package enum EngineRefusal {
         }
         var reason: SwarmError.Reason? = code == .notFound && message.contains("No such image") ? .noSuchImage : nil
         if let refusal = RegistryRefusal(rawValue: json?["reason"]?.text ?? "") { reason = .registry(refusal) }
-        return SwarmError(code, "Error response from daemon: \(message)", reason: reason)
+        let advice = message == unknownRoute ? "check the names, and connect to a current release of swarmd: " : ""
+        return SwarmError(code, "Error response from daemon: \(advice)\(message)", reason: reason)
     }
 
     /// Whether the engine lacks the route, rather than the object that the request names.
     package static func isUnknownRoute(_ response: SwarmError) -> Bool {
-        response.code == .notFound && response.message.hasSuffix("page not found")
+        response.code == .notFound && response.message.hasSuffix(unknownRoute)
     }
 
     /// Whether a manager refused because the swarm has no leader.
     package static func isLeaderless(_ response: SwarmError) -> Bool { response.message.contains(noLeader) }
 
+    private static let unknownRoute: String = "page not found"
     private static let noLeader: String = "The swarm does not have a leader"
 
     private static func code(status: Int, message: String) -> SwarmError.Code {

@@ -110,14 +110,9 @@ struct BuildClient {
         _ body: some AsyncSequence<ByteBuffer, any Error> & Sendable, _ options: BuildOptions,
         _ logins: [(String, String)], _ client: EngineClient
     ) async throws -> EngineStream {
-        do throws(SwarmError) {
-            return try await client.upload(
-                SecretPreamble.route, query(options), contentType: "application/octet-stream", headers: logins,
-                from: body)
-        } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("this daemon does not support build secrets: connect to a current release of swarmd")
-        }
+        try await client.upload(
+            SecretPreamble.route, query(options), contentType: "application/octet-stream", headers: logins,
+            from: body)
     }
 
     func ignoreRules() throws -> IgnoreRules {

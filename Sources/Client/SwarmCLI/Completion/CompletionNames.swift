@@ -1,4 +1,5 @@
 import APITypes
+import HostSystem
 import SwarmClient
 import SwarmCore
 import SwarmModel
@@ -10,17 +11,7 @@ enum CompletionNames {
 
     /// - Returns: nothing when the engine does not answer, or has no swarm: a shell's line is no place for errors.
     static func load(_ noun: Noun, _ client: EngineClient) async -> [String] {
-        await withTaskGroup(of: [String].self) { group in
-            group.addTask { (try? await names(of: noun, client)) ?? [] }
-            group.addTask {
-                // Ended early when the names are there.
-                try? await Task.sleep(for: answerWait)
-                return []
-            }
-            let first = await group.next() ?? []
-            group.cancelAll()
-            return first
-        }
+        await Deadline.value(within: answerWait) { (try? await names(of: noun, client)) ?? [] } ?? []
     }
 
     private static func names(of noun: Noun, _ client: EngineClient) async throws -> [String] {

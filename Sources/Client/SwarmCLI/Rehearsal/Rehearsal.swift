@@ -33,22 +33,12 @@ enum Rehearsal {
 
     /// Plays the death of a node.
     static func report(without node: String, _ client: EngineClient) async throws(SwarmError) -> RehearsalReport {
-        do { return try await client.get(RehearsalRequest.route, ["without": node]) } catch {
-            throw explained(error, client)
-        }
+        try await client.get(RehearsalRequest.route, ["without": node])
     }
 
     private static func report(
         on request: RehearsalRequest, _ client: EngineClient
     ) async throws(SwarmError) -> RehearsalReport {
-        do { return try EngineClient.decode(await client.post(RehearsalRequest.route, body: request)) } catch {
-            throw explained(error, client)
-        }
-    }
-
-    private static func explained(_ error: SwarmError, _ client: EngineClient) -> SwarmError {
-        guard EngineRefusal.isUnknownRoute(error) else { return error }
-        return SwarmError(
-            .unimplemented, "the daemon at \(client.host) cannot rehearse a change: connect to swarmd")
+        try EngineClient.decode(await client.post(RehearsalRequest.route, body: request))
     }
 }

@@ -5,8 +5,6 @@ import SwarmModel
 
 /// Records which images tags mean now, with one lookup for each image however many services have it.
 enum StackImages {
-    private static let maximumConcurrentLookups: Int = 8
-
     private typealias Outcome = (lookup: TagLookup, need: ServiceLogin.Need)
 
     /// Returns what is known of each service's need for a login, by its name, and the services that keep an earlier
@@ -37,7 +35,11 @@ enum StackImages {
             let isChanged: Bool = old[spec.name].map { $0.labels?[StackLabel.image] != label } ?? true
             if when == "always" || when == "changed" && isChanged { wanted.insert(image) }
         }
-        let lookups: [String: Outcome] = try await lookUp(users.filter { wanted.contains($0.key) }, invocation)
+        let mode = ServiceLogin.Mode(invocation.flags)
+        let outcomes: [(String, Outcome)] = try await wanted.sorted().concurrentMap { [users] image in
+            (image, try await TagLookup.run(image, over: users[image] ?? [], mode, invocation.client))
+        }
+        let lookups: [String: Outcome] = Dictionary(uniqueKeysWithValues: outcomes)
         var failures: [LookupWarning] = []
         for index in specs.services.indices {
             let spec: ServiceSpec = specs.services[index].spec
@@ -59,25 +61,5 @@ enum StackImages {
             failures, isQuiet: invocation.isOn("quiet"), isHosted: invocation.hosted != nil)
         for line in lines { invocation.console.complain(line) }
         return (needs, failures.filter(\.keepsEarlierImage).map(\.service))
-    }
-
-    private static func lookUp(
-        _ users: [String: [TaskSpec?]], _ invocation: Invocation
-    ) async throws -> [String: Outcome] {
-        let mode: ServiceLogin.Mode = ServiceLogin.Mode(invocation.flags)
-        return try await withThrowingTaskGroup(of: (String, Outcome).self) { group in
-            var lookups: [String: Outcome] = [:]
-            for (index, image) in users.keys.sorted().enumerated() {
-                if index >= maximumConcurrentLookups, let (done, lookup) = try await group.next() {
-                    lookups[done] = lookup
-                }
-                group.addTask {
-                    let deployed: [TaskSpec?] = users[image] ?? []
-                    return (image, try await TagLookup.run(image, over: deployed, mode, invocation.client))
-                }
-            }
-            for try await (image, lookup) in group { lookups[image] = lookup }
-            return lookups
-        }
     }
 }

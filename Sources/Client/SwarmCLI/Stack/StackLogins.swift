@@ -15,21 +15,14 @@ enum StackLogins {
         let deployed: [String: ServiceSpec] = Dictionary(old.map { ($0.name, $0) }) { first, _ in first }
         let touched: Set<String> = Set(intent.plan.touchedServices)
         let replaced: [StackPlan.Change] = intent.plan.changes.filter { $0.kind == .service && $0.action == .replace }
-        var choices: [(spec: ServiceSpec, login: ServiceLogin)] = []
-        await withTaskGroup(of: (ServiceSpec, ServiceLogin).self) { group in
-            for (index, spec) in intent.plan.services.values.enumerated() {
-                if index >= StackDeployment.requestsMax, let (done, login) = await group.next() {
-                    choices.append((done, login))
-                }
-                let previous: ServiceSpec? = replaced.contains { $0.name == spec.name } ? nil : deployed[spec.name]
-                let isNew: Bool = previous?.taskTemplate.containerSpec?.image != spec.taskTemplate.containerSpec?.image
-                let known: ServiceLogin.Need = needs.map { $0[spec.name] ?? .none } ?? (isNew ? .possible : .none)
-                let need: ServiceLogin.Need = touched.contains(spec.name) ? known : .none
-                group.addTask { (spec, await ServiceLogin.choose(for: spec, over: previous, need, invocation)) }
-            }
-            for await (spec, login) in group { choices.append((spec, login)) }
+        let specs: [ServiceSpec] = intent.plan.services.values.sorted { $0.name < $1.name }
+        let choices: [(spec: ServiceSpec, login: ServiceLogin)] = try await specs.concurrentMap { spec in
+            let previous: ServiceSpec? = replaced.contains { $0.name == spec.name } ? nil : deployed[spec.name]
+            let isNew: Bool = previous?.taskTemplate.containerSpec?.image != spec.taskTemplate.containerSpec?.image
+            let known: ServiceLogin.Need = needs.map { $0[spec.name] ?? .none } ?? (isNew ? .possible : .none)
+            let need: ServiceLogin.Need = touched.contains(spec.name) ? known : .none
+            return (spec, await ServiceLogin.choose(for: spec, over: previous, need, invocation))
         }
-        choices.sort { $0.spec.name < $1.spec.name }
         if needs != nil { try ServiceLogin.requireAccess(choices, isHosted: invocation.hosted != nil) }
         for line in ServiceLogin.notices(choices, isPlan: StackPreflight.isPlan(invocation)) {
             invocation.console.complain(line)

@@ -20,7 +20,7 @@ enum DashboardVerb {
             Flag("stack", .list(), "Limit the role to this stack; can be repeated").offering(.names(.stack)),
         ]
     ) { invocation in
-        let site = try await site(invocation.client)
+        let site = try await invocation.client.json("/swarmd/dashboard")
         let name = namePrefix + String(UInt32.random(in: 1 << 28...UInt32.max), radix: 16)
         let lifetime = invocation.flag("expires") ?? defaultLifetime
         try check(lifetime: lifetime)
@@ -53,13 +53,6 @@ enum DashboardVerb {
         throw CommandFailure(
             "invalid expiry \(String(lifetime.prefix(40)).debugDescription): give a duration from 1s to 87600h, "
                 + "such as 24h, or leave it out for \(defaultLifetime)")
-    }
-
-    private static func site(_ client: EngineClient) async throws -> JSONValue {
-        do { return try await client.json("/swarmd/dashboard") } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no dashboard: connect to swarmd")
-        }
     }
 
     /// Each run adds one token and removes up to two, so they do not pile up. A failure leaves them to the next run.

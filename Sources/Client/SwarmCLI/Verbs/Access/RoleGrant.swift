@@ -27,10 +27,7 @@ extension RoleGrant {
 
     @discardableResult
     func post(to path: String, _ client: EngineClient) async throws -> [UInt8] {
-        do { return try await client.post(path, body: self) } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no roles: connect to swarmd")
-        }
+        try await client.post(path, body: self)
     }
 
     /// The `Stacks` of a response, for a table.

@@ -35,16 +35,8 @@ extension ContainerVerbs {
             // Nothing to wait for: without this the loop would not rest.
             if wanted.isEmpty { try await Task.sleep(for: .seconds(1)) }
         }
-        return try await withThrowingTaskGroup(of: (Int, ContainerUse).self) { group in
-            for (index, argument) in wanted.enumerated() {
-                group.addTask {
-                    let answer = try await client.json("/containers/\(argument)/stats", ["stream": "0"])
-                    return (index, ContainerUse(answer, asked: argument))
-                }
-            }
-            var found: [(Int, ContainerUse)] = []
-            for try await reading in group { found.append(reading) }
-            return found.sorted { $0.0 < $1.0 }.map(\.1)
+        return try await wanted.concurrentMap(limit: wanted.count) { argument in
+            ContainerUse(try await client.json("/containers/\(argument)/stats", ["stream": "0"]), asked: argument)
         }
     }
 }

@@ -97,10 +97,7 @@ enum EdgeVerbs {
     }
 
     static func report(_ client: EngineClient) async throws -> EdgeReport {
-        do { return try await client.get(path) } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no edge: connect to swarmd")
-        }
+        try await client.get(path)
     }
 
     /// Prints an ``EdgeChange``.

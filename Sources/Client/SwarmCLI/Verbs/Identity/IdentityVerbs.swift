@@ -124,17 +124,11 @@ enum IdentityVerbs {
     private static func post(_ body: IdentitySettings, _ invocation: Invocation) async throws(SwarmError)
         -> IdentityTrust
     {
-        do { return try EngineClient.decode(await invocation.client.post(path, body: body)) } catch {
-            throw explained(error)
-        }
+        try EngineClient.decode(await invocation.client.post(path, body: body))
     }
 
     private static func tasks(_ invocation: Invocation) async throws(SwarmError) -> [TaskIdentityStatus] {
-        do { return try await invocation.client.get(path + "/tasks") } catch { throw explained(error) }
-    }
-
-    private static func explained(_ error: SwarmError) -> SwarmError {
-        error.code == .notFound ? SwarmError(.unimplemented, "this daemon has no identities: connect to swarmd") : error
+        try await invocation.client.get(path + "/tasks")
     }
 
     private static func awaitTasks(_ invocation: Invocation, after outcome: String) async throws {

@@ -52,10 +52,7 @@ enum NetworkKeys {
     }
 
     private static func status(_ invocation: Invocation) async throws -> EncryptionStatus {
-        do { return try await invocation.client.get(path) } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(invocation.client.host) has no encrypted networks: connect to swarmd")
-        }
+        try await invocation.client.get(path)
     }
 
     private static func text(of status: EncryptionStatus) -> String {

@@ -105,10 +105,7 @@ enum ImagePolicyVerbs {
     }
 
     private static func listings(_ invocation: Invocation) async throws -> [ImagePolicyListing] {
-        do throws(SwarmError) { return try await invocation.client.get(path) } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(invocation.client.host) has no image policies: connect to swarmd")
-        }
+        try await invocation.client.get(path)
     }
 
     private static func policy(from flags: ParsedFlags) throws -> ImagePolicy {

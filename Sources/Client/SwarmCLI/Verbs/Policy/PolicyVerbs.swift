@@ -19,7 +19,7 @@ enum PolicyVerbs {
         let names = names(invocation)
         guard names.count == 1 else { throw CommandFailure("give either a stack or --default") }
         let client = invocation.client
-        let report = try await read(names[0], client)
+        let report = try await client.json(path(names[0]))
         var policy = report["Policy"].map(PolicyChange.init) ?? PolicyChange()
         try policy.apply(invocation.flags)
         let version = String(report["Version"]?.integer ?? 0)
@@ -32,7 +32,7 @@ enum PolicyVerbs {
         "ls", "List policies with the usage of their quotas",
         flags: [ListFlags.format, Flag("quiet", short: "q", .bool, "Only display names")]
     ) { invocation in
-        let reports = try await read(nil, invocation.client)
+        let reports = try await invocation.client.json(path(nil))
         invocation.console.write(
             try listing(reports.elements).render(format: invocation.flag("format"), quiet: invocation.isOn("quiet")))
     }.aliased("list")
@@ -43,7 +43,7 @@ enum PolicyVerbs {
     ) { invocation in
         var named = invocation
         named.arguments = names(invocation)
-        try await Inspection.run(named) { try await read($0, invocation.client) }
+        try await Inspection.run(named) { try await invocation.client.json(path($0)) }
     }
 
     private static let remove = Command(
@@ -93,12 +93,4 @@ enum PolicyVerbs {
     }
 
     private static func path(_ name: String?) -> String { "/swarmd/policies" + (name.map { "/" + $0 } ?? "") }
-
-    /// The daemon reports on any stack, with or without a policy, so only the route can be missing.
-    private static func read(_ name: String?, _ client: EngineClient) async throws -> JSONValue {
-        do { return try await client.json(path(name)) } catch {
-            guard error.code == .notFound, name?.contains("/") != true else { throw error }
-            throw CommandFailure("this daemon does not support policies: connect to a current release of swarmd")
-        }
-    }
 }

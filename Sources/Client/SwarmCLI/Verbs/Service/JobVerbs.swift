@@ -56,9 +56,7 @@ enum JobVerbs {
         let service = try await invocation.client.service(invocation.arguments[0])
         var query: Query = invocation.isOn("all") ? ["all": "1"] : [:]
         if let run = invocation.flag("run") { query.append("run", run) }
-        let answer = try await request(needing: "cancelling runs") { () throws(SwarmError) in
-            try await invocation.client.bytes(.post, "/swarmd/services/\(service.id)/cancel", query)
-        }
+        let answer = try await invocation.client.bytes(.post, "/swarmd/services/\(service.id)/cancel", query)
         let numbers: [Int64] = try JSONValue(parsing: answer)["Numbers"]?.elements.compactMap(\.integer) ?? []
         for number in numbers { invocation.console.print("\(service.spec.name): run \(number) cancelled") }
         if numbers.isEmpty { invocation.console.print("\(service.spec.name): no run is active or waiting") }
@@ -68,9 +66,7 @@ enum JobVerbs {
         _ verb: String, _ services: [Service], _ query: Query, _ invocation: Invocation
     ) async throws {
         let client = invocation.client
-        let answer = try await request { () throws(SwarmError) in
-            try await client.bytes(.post, "/swarmd/services/\(services[0].id)/\(verb)", query)
-        }
+        let answer = try await client.bytes(.post, "/swarmd/services/\(services[0].id)/\(verb)", query)
         let number = try JSONValue(parsing: answer)["Number"]?.integer.map { UInt64(clamping: $0) }
         let instant = try await report(on: services[0], client).runs.first { $0.number == number }?.scheduledAt
         var failures: [String] = []
@@ -130,12 +126,6 @@ enum JobVerbs {
     }
 
     private static func report(on service: Service, _ client: EngineClient) async throws -> JobReport {
-        try await request { () throws(SwarmError) in try await client.get("/swarmd/services/\(service.id)/runs") }
-    }
-
-    private static func request<Answer>(
-        needing feature: String = "scheduled jobs", _ send: () async throws(SwarmError) -> Answer
-    ) async throws -> Answer {
-        try await CommandFailure.ifUnsupported(feature, send)
+        try await client.get("/swarmd/services/\(service.id)/runs")
     }
 }

@@ -16,9 +16,7 @@ enum PlacementVerbs {
         let (client, console) = (invocation.client, invocation.console)
         let service = try await client.service(invocation.arguments[0])
         let (name, path) = (service.spec.name, "/swarmd/services/\(service.id)/rebalance")
-        let report = try await CommandFailure.ifUnsupported("service rebalance") { () throws(SwarmError) in
-            try await client.get(path, as: RebalanceReport.self)
-        }
+        let report = try await client.get(path, as: RebalanceReport.self)
         for warning in report.warnings { console.complain("WARNING: \(warning)") }
         if invocation.isOn("dry-run"), let obstacle = report.obstacle {
             return console.print("\(name): nothing to move: \(obstacle)")
@@ -49,9 +47,7 @@ enum PlacementVerbs {
         var node = ""
         if let name = invocation.flag("node") { node = try await client.node(name).id }
         let query: Query = ["slot": String(slot), "node": node]
-        _ = try await CommandFailure.ifUnsupported("service reassign") { () throws(SwarmError) in
-            try await client.bytes(.post, "/swarmd/services/\(service.id)/reassign", query)
-        }
+        _ = try await client.bytes(.post, "/swarmd/services/\(service.id)/reassign", query)
         invocation.console.print("\(service.spec.name).\(slot)")
     }
 

@@ -56,10 +56,7 @@ final class PortForward: Sendable {
     /// Returns only with an error.
     private func run(_ pairs: [PortPair], at address: String) async throws {
         let first = task.withLock { $0 }
-        do throws(SwarmError) { _ = try await client.bytes(.get, Self.path(first)) } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) cannot forward ports: connect to swarmd")
-        }
+        _ = try await client.bytes(.get, Self.path(first))
         try await withThrowingTaskGroup(of: Void.self) { group in
             for pair in pairs {
                 let server = try await listen(at: address, port: pair.local)

@@ -11,10 +11,7 @@ enum RolloutVerbs {
     ) { invocation in
         let (client, format): (EngineClient, String?) = (invocation.client, invocation.flag("format"))
         let service: Service = try await client.service(invocation.arguments[0])
-        let revisions: [ServiceRevision] = try await CommandFailure.ifUnsupported("service history") {
-            () throws(SwarmError) in
-            try await client.get(path(service, "history"))
-        }
+        let revisions: [ServiceRevision] = try await client.get(path(service, "history"))
         let isTable: Bool = format == nil || format == "table"
         let listing: Listing = RevisionListing.listing(
             revisions, now: now, truncates: isTable && !invocation.isOn("no-trunc"))
@@ -32,9 +29,7 @@ enum RolloutVerbs {
         let service: Service = try await client.service(invocation.arguments[0])
         // The counts start again with the next share.
         let before: CanaryReport? = try await report(on: service, client)?.canary
-        let answer: [UInt8] = try await CommandFailure.ifUnsupported("service promote") { () throws(SwarmError) in
-            try await client.bytes(.post, path(service, "promote"), invocation.isOn("all") ? ["all": "true"] : [:])
-        }
+        let answer: [UInt8] = try await client.bytes(.post, path(service, "promote"), invocation.isOn("all") ? ["all": "true"] : [:])
         for warning in try EngineClient.warnings(in: answer) { invocation.console.complain(warning) }
         if let before {
             invocation.console.print("Measured at \(before.share): \(RolloutDescription.measured(before))")
@@ -46,9 +41,7 @@ enum RolloutVerbs {
     /// Returns the daemon's warnings.
     static func rollBack(_ service: Service, to revision: UInt64, _ invocation: Invocation) async throws -> [String] {
         let query: Query = DataPreflight.query(invocation, adding: ["to": String(revision)])
-        let answer: [UInt8] = try await CommandFailure.ifUnsupported("service rollback --to") { () throws(SwarmError) in
-            try await invocation.client.bytes(.post, path(service, "rollback"), query)
-        }
+        let answer: [UInt8] = try await invocation.client.bytes(.post, path(service, "rollback"), query)
         return try EngineClient.warnings(in: answer)
     }
 
@@ -87,16 +80,4 @@ enum RolloutVerbs {
 
     static func path(_ service: Service, _ name: String) -> String { "/swarmd/services/\(service.id)/\(name)" }
     private static var now: Timestamp { Timestamp(nanoseconds: WallClock.nanoseconds) }
-}
-
-extension CommandFailure {
-    /// Explains the refusal of a daemon that lacks the command's route.
-    static func ifUnsupported<Answer>(_ command: String, _ send: () async throws(SwarmError) -> Answer) async throws
-        -> Answer
-    {
-        do { return try await send() } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("this daemon does not support \(command): connect to a current release of swarmd")
-        }
-    }
 }

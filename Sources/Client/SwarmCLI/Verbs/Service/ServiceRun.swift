@@ -21,10 +21,8 @@ struct ServiceRun: Sendable {
         Interrupt.watch(
             [SIGINT, SIGTERM] + (body.takesInput == true && invocation.console.isInputTerminal ? [SIGHUP] : []))
         invocation.console.surviveLostOutput()
-        let answer: JSONValue = try await CommandFailure.ifUnsupported("service run") { () throws(SwarmError) in
-            let path: String = "/swarmd/services/\(invocation.arguments[0])/run"
-            return try JSONValue(parsing: try await invocation.client.post(path, body: body))
-        }
+        let path: String = "/swarmd/services/\(invocation.arguments[0])/run"
+        let answer = try JSONValue(parsing: try await invocation.client.post(path, body: body))
         for warning in answer["Warnings"]?.elements.compactMap(\.text) ?? [] { invocation.console.complain(warning) }
         try await ServiceRun(id: answer["ID"]?.text ?? "", name: answer["Name"]?.text ?? "", invocation: invocation)
             .run()

@@ -27,10 +27,10 @@ package enum ServiceStats {
         ]
     ) { invocation in
         let (client, console) = (invocation.client, invocation.console)
-        var previous = await read(try await tasks(invocation), client)
+        var previous = try await read(tasks(invocation), client)
         while true {
             try await Task.sleep(for: interval)
-            let readings = await read(try await tasks(invocation), client)
+            let readings = try await read(tasks(invocation), client)
             let table = try listing(readings, previous: previous, truncates: !invocation.isOn("no-trunc"))
                 .render(format: invocation.flag("format"))
             let problems = readings.compactMap { reading -> String? in
@@ -72,16 +72,8 @@ package enum ServiceStats {
     }
 
     /// Leaves out a task whose container was removed in the meantime.
-    private static func read(_ tasks: [RunningTask], _ client: EngineClient) async -> [Reading] {
-        await withTaskGroup(of: (Int, Reading?).self) { group in
-            var readings = [Reading?](repeating: nil, count: tasks.count)
-            for (index, task) in tasks.enumerated() {
-                if index >= concurrentRequests, let (done, reading) = await group.next() { readings[done] = reading }
-                group.addTask { (index, await read(task, client)) }
-            }
-            for await (done, reading) in group { readings[done] = reading }
-            return readings.compactMap(\.self)
-        }
+    private static func read(_ tasks: [RunningTask], _ client: EngineClient) async throws -> [Reading] {
+        try await tasks.concurrentMap(limit: concurrentRequests) { await read($0, client) }.compactMap(\.self)
     }
 
     private static func read(_ task: RunningTask, _ client: EngineClient) async -> Reading? {

@@ -23,10 +23,7 @@ enum SuspectUpdate: Equatable {
             try invocation.flag(flag).map { try TimeArgument.time($0, named: flag, now: now) }
         }
         let (since, until): (Timestamp?, Timestamp?) = (try time("since"), try time("until"))
-        let revisions: [ServiceRevision] = try await CommandFailure.ifUnsupported("service history") {
-            () throws(SwarmError) in
-            try await client.get(RolloutVerbs.path(service, "history"))
-        }
+        let revisions: [ServiceRevision] = try await client.get(RolloutVerbs.path(service, "history"))
         switch find(in: revisions, since: since, until: until) {
         case .leave(let reason):
             console.print("\(service.spec.name) was not rolled back: \(reason)")

@@ -57,10 +57,7 @@ enum ProviderVerbs {
     }.aliased("remove")
 
     static func offers(_ client: EngineClient) async throws -> [SignIn.Offer] {
-        do { return try await client.get(SignIn.path) } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) has no OpenID Connect: connect to swarmd")
-        }
+        try await client.get(SignIn.path)
     }
 
     static func document(at file: String) throws -> JSONValue {

@@ -55,7 +55,7 @@ private struct StackRemoval {
         let ids = Dictionary(state.services.map { ($0.spec.name, $0.id) }) { first, _ in first }
         let rounds = StackRemovalOrder.rounds(ids.keys.sorted(), snapshot.revisions.last?.revision)
         for round in rounds {
-            complaints += await remove(round.map { (name: $0, id: ids[$0] ?? $0) })
+            complaints += try await remove(round.map { (name: $0, id: ids[$0] ?? $0) })
             guard waits else { continue }
             let unstopped: [String] = try await untilEnded(Set(round.compactMap { ids[$0] }))
             for line in unstopped where !complaints.contains(line) { complaints.append(line) }
@@ -80,22 +80,11 @@ private struct StackRemoval {
     }
 
     /// Removes services, several at a time.
-    private func remove(_ services: [(name: String, id: ObjectID)]) async -> [String] {
-        var complaints: [String] = []
-        var rest = services[...]
-        while !rest.isEmpty {
-            let batch = rest.prefix(StackDeployment.requestsMax)
-            rest = rest.dropFirst(batch.count)
-            for service in batch { console.print("Removing service \(service.name)") }
-            console.flush()
-            complaints += await withTaskGroup(of: [String].self) { group in
-                for service in batch {
-                    group.addTask { [client] in await Self.remove("service", service.id, service.name, client) }
-                }
-                return await group.reduce(into: []) { $0 += $1 }
-            }
-        }
-        return complaints.sorted()
+    private func remove(_ services: [(name: String, id: ObjectID)]) async throws -> [String] {
+        for service in services { console.print("Removing service \(service.name)") }
+        console.flush()
+        return try await services.concurrentMap { [client] in await Self.remove("service", $0.id, $0.name, client) }
+            .flatMap(\.self)
     }
 
     private func remove(_ kind: String, _ id: String, _ name: String, quietly: Bool = false) async -> [String] {

@@ -36,12 +36,7 @@ enum SwarmBackup {
                     + "Remove it or choose another name")
         }
         let passphrase = try passphrase(invocation)
-        let (file, mayLag): ([UInt8], Bool)
-        do {
-            (file, mayLag) = try await invocation.client.backup(passphrase: passphrase)
-        } catch let error as SwarmError where error.code == .notFound {
-            throw CommandFailure("the daemon at \(invocation.client.host) cannot take backups: connect to swarmd")
-        }
+        let (file, mayLag) = try await invocation.client.backup(passphrase: passphrase)
         try PrivateFile.write(file, to: path)
         if mayLag { invocation.console.complain(lagWarning) }
         invocation.console.print("Backup written to \(path) (\(file.count) bytes).")

@@ -10,13 +10,7 @@ enum SwarmFeatures {
         "features", "Show the feature level of the swarm and of each node, and what the next level changes",
         flags: [confirmFlag, Inspection.formatFlag]
     ) { invocation in
-        var report: JSONValue
-        do {
-            report = try await invocation.client.json("/swarmd/features")
-        } catch let error as SwarmError where error.code == .notFound {
-            throw CommandFailure(
-                "the daemon at \(invocation.client.host) does not report feature levels: connect to swarmd")
-        }
+        var report = try await invocation.client.json("/swarmd/features")
         if invocation.isOn(confirmFlag.name) {
             guard let changes = report["PendingChanges"]?.elements else {
                 throw CommandFailure("the daemon at \(invocation.client.host) has nothing to confirm: upgrade it first")

@@ -53,12 +53,6 @@ enum AuditVerb {
         for flag in filters { for value in invocation.list(flag.name) { query.append(flag.name, value) } }
         if let tail = invocation.flag("tail") { query.append("tail", tail) }
         if invocation.isOn("follow") { query.append("follow", "true") }
-        do {
-            return try await invocation.client.audit(query)
-        } catch {
-            guard error.code == .notFound else { throw error }
-            let host = invocation.client.host
-            throw CommandFailure("the daemon at \(host) has no audit log: connect to swarmd")
-        }
+        return try await invocation.client.audit(query)
     }
 }

@@ -51,20 +51,14 @@ enum Doctor {
             throw CommandFailure("--cis cannot be combined with --cluster or --wait")
         }
         let client = invocation.client
-        do throws(SwarmError) { return try await client.get("/swarmd/doctor/cis") } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(client.host) cannot check the benchmark: connect to swarmd")
-        }
+        return try await client.get("/swarmd/doctor/cis")
     }
 
     private static func clusterReport(_ invocation: Invocation) async throws -> DoctorReport {
         let client = invocation.client
         var query = Query()
         if let wait = invocation.flag("wait") { query.append("wait", wait) }
-        do throws(SwarmError) { return try await client.get("/swarmd/doctor/cluster", query) } catch {
-            guard error.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(client.host) cannot check its swarm: connect to swarmd")
-        }
+        return try await client.get("/swarmd/doctor/cluster", query)
     }
 
     private static func report(_ invocation: Invocation) async throws -> DoctorReport {
@@ -72,29 +66,17 @@ enum Doctor {
         let client = invocation.client
         var failure = "swarmd did not answer at \(client.host) within \(timeout.components.seconds) s"
         do {
-            if let report = try await ask(client) { return report }
-        } catch let error as SwarmError where error.isUnreachable {
-            failure = "swarmd is not running at \(client.host)"
-        } catch let error as SwarmError where error.code == .notFound {
-            throw CommandFailure("the daemon at \(client.host) cannot check its node: connect to swarmd")
+            return try await Deadline.run(within: timeout, "swarmd") { () throws(SwarmError) in
+                try await client.get("/swarmd/doctor")
+            }
+        } catch {
+            guard error.isUnreachable || error.code == .deadlineExceeded else { throw error }
+            if error.isUnreachable { failure = "swarmd is not running at \(client.host)" }
         }
         guard case .unix = client.host.transport else {
             throw CommandFailure(failure + ": run `swarmctl doctor` on that machine")
         }
         return localReport(failure, invocation.environment)
-    }
-
-    /// Returns nil after the timeout.
-    private static func ask(_ client: EngineClient) async throws -> DoctorReport? {
-        try await withThrowingTaskGroup(of: DoctorReport?.self) { group in
-            group.addTask { try await client.get("/swarmd/doctor", as: DoctorReport.self) }
-            group.addTask {
-                try await Task.sleep(for: timeout)
-                return nil
-            }
-            defer { group.cancelAll() }
-            return try await group.next() ?? nil
-        }
     }
 
     /// Checks this machine with the settings that a daemon would start with.

@@ -7,9 +7,7 @@ enum ExpiriesVerb {
         "expiries", "List the certificates and tokens that end on a date, the most urgent first",
         flags: [ListFlags.format]
     ) { invocation in
-        let list: JSONValue = try await CommandFailure.ifUnsupported("system expiries") { () throws(SwarmError) in
-            try await invocation.client.json("/swarmd/expiries")
-        }
+        let list: JSONValue = try await invocation.client.json("/swarmd/expiries")
         var listing: Listing = Listing(
             columns: [
                 Column("Kind", "KIND"), Column("Name", "NAME"), Column("State", "STATE"), Column("Nodes", "NODES"),

@@ -65,9 +65,6 @@ enum ExplainVerb {
         var query: Query = ["paths": "1"]
         for key in ["type", "tail"] { if let value = invocation.flag(key) { query.append(key, value) } }
         if invocation.isOn("all") { query.append("all", "1") }
-        do throws(SwarmError) { return try await client.get("/swarmd/explain/" + name, query) } catch {
-            guard EngineRefusal.isUnknownRoute(error) else { throw error }
-            throw CommandFailure("the daemon at \(client.host) cannot explain: connect to swarmd")
-        }
+        return try await client.get("/swarmd/explain/" + name, query)
     }
 }

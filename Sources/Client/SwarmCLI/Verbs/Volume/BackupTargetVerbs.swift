@@ -26,11 +26,7 @@ enum BackupTargetVerbs {
         ]
     ) { invocation in
         let body: BackupTargetRequest = try request(invocation)
-        let answer: JSONValue
-        do { answer = try JSONValue(parsing: try await invocation.client.post(path, body: body)) } catch {
-            guard (error as? SwarmError)?.code == .notFound else { throw error }
-            throw CommandFailure("the daemon at \(invocation.client.host) has no backup targets: connect to swarmd")
-        }
+        let answer = try JSONValue(parsing: try await invocation.client.post(path, body: body))
         for warning in (answer["Warnings"]?.elements ?? []).compactMap(\.text) {
             invocation.console.complain("Warning: " + warning)
         }
