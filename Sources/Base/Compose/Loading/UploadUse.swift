@@ -85,8 +85,7 @@ package struct UploadUse {
 
     private static func warning(_ kind: String, _ names: Set<String>, _ text: String) -> String? {
         guard !names.isEmpty else { return nil }
-        let list: String = names.sorted().prefix(namedMax).map { $0.prefix(200) }.joined(separator: ", ")
-        let rest: String = names.count > namedMax ? " and \(names.count - namedMax) more" : ""
-        return names.count == 1 ? "the \(kind) \(list) is \(text)" : "the \(kind)s \(list)\(rest) are \(text)"
+        let list: String = WarningSummary.list(names.sorted().map { String($0.prefix(200)) }, limit: namedMax)
+        return names.count == 1 ? "the \(kind) \(list) is \(text)" : "the \(kind)s \(list) are \(text)"
     }
 }

@@ -116,9 +116,8 @@ struct VariableFile {
     private static func remark(on entries: [EnvironmentFile.Entry]) -> String? {
         let names = entries.filter { UserText.hasShellSyntax($0.value ?? "") }.map(\.name)
         guard !names.isEmpty else { return nil }
-        let more = names.count > reportedMax ? " and \(names.count - reportedMax) more" : ""
         return "quotes, spaces, comments and ${…} are part of the value of "
-            + "\(names.prefix(reportedMax).joined(separator: ", "))\(more), as in docker stack deploy; name the file "
+            + "\(WarningSummary.list(names, limit: reportedMax)), as in docker stack deploy; name the file "
             + "by `path:` to have them read as docker compose does"
     }
 }

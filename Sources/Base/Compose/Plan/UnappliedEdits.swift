@@ -3,8 +3,6 @@ package import SwarmModel
 
 /// Finds the settings of networks and volumes that a change leaves without effect, because the object exists already.
 package enum UnappliedEdits {
-    private static let maximumNames: Int = 6
-
     /// One line for each network that exists with other settings.
     package static func networks(_ specs: StackSpecs, over state: StackState) -> [String] {
         differences(specs, state).map { spec, old, keys in
@@ -12,7 +10,7 @@ package enum UnappliedEdits {
             let remedy: String =
                 old.labels?[StackLabel.namespace] == specs.namespace
                 ? "remove the stack and deploy it again" : "declare it external: this stack has not created it"
-            return "network \(spec.name): the file's \(list(keys)) \(keys.count == 1 ? "is" : "are") not applied, "
+            return "network \(spec.name): the file's \(subject(keys)) not applied, "
                 + "because an existing network cannot be changed\(isClear ? ", so its traffic stays clear text" : ""). "
                 + "Give it a new name, or \(remedy)"
         }
@@ -64,7 +62,7 @@ package enum UnappliedEdits {
         let wanted: [String: [VolumeDefinition]] = Dictionary(grouping: volumes(of: services), by: \.name)
         return wanted.sorted { $0.key < $1.key }.compactMap { name, definitions in
             if let found = reported[name] {
-                return (name, found.flatMap(\.keys), "on " + list(found.map(\.node)))
+                return (name, found.flatMap(\.keys), "on " + WarningSummary.list(found.map(\.node)))
             }
             // Each task gets a new volume of such a name.
             guard !name.contains(".Task.ID"), !name.contains(".Task.Name") else { return nil }
@@ -79,10 +77,13 @@ package enum UnappliedEdits {
     }
 
     private static func line(_ name: String, keys: [String], place: String) -> String {
-        let unique: [String] = Set(keys).sorted()
-        return "volume \(name): the new \(list(unique)) \(unique.count == 1 ? "is" : "are") not applied \(place), "
+        "volume \(name): the new \(subject(Set(keys).sorted())) not applied \(place), "
             + "because an existing volume keeps its options and labels. Give it a new name, or remove it there with "
             + "`swarmctl volume rm` once no task uses it. Either way, data on the node's disk does not come along"
+    }
+
+    private static func subject(_ keys: [String]) -> String {
+        WarningSummary.list(keys) + (keys.count == 1 ? " is" : " are")
     }
 
     private static func volumes(of services: [ServiceSpec]) -> [VolumeDefinition] {
@@ -92,10 +93,5 @@ package enum UnappliedEdits {
     private static func hasTemplate(_ volume: VolumeDefinition) -> Bool {
         let texts: [String] = [volume.name, volume.driver] + Array(volume.options.values) + Array(volume.labels.values)
         return texts.contains { $0.contains("{{") }
-    }
-
-    private static func list(_ names: [String]) -> String {
-        let rest: Int = names.count - maximumNames
-        return names.prefix(maximumNames).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
 }

@@ -23,9 +23,8 @@ package enum WarningSummary {
     }
 
     /// The items up to `StackLimits.listedMax`, and a count of the rest.
-    package static func list(_ items: [String]) -> String {
-        let rest: Int = items.count - StackLimits.listedMax
-        return items.prefix(StackLimits.listedMax).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+    package static func list(_ items: [String], limit: Int = StackLimits.listedMax) -> String {
+        items.prefix(limit).joined(separator: ", ") + (items.count > limit ? " and \(items.count - limit) more" : "")
     }
 
     private static func line(_ group: [Diagnostic]) -> String {

@@ -1,3 +1,4 @@
+import Compose
 import SwarmClient
 package import SwarmCore
 import SwarmModel
@@ -160,7 +161,6 @@ package struct SwarmSummary: Sendable {
     }
 
     private static func sample(_ names: [String]) -> String {
-        let rest: String = names.count > namesMax ? " and \(names.count - namesMax) more" : ""
-        return names.sorted(by: NaturalOrder.precedes).prefix(namesMax).joined(separator: ", ") + rest
+        WarningSummary.list(names.sorted(by: NaturalOrder.precedes), limit: namesMax)
     }
 }

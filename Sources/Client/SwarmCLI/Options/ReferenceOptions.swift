@@ -1,3 +1,4 @@
+import Compose
 package import SwarmCore
 package import SwarmModel
 
@@ -245,9 +246,8 @@ package enum EnvironmentFile {
     package static func warning(about entries: [String], in path: String) -> String? {
         let names: [String] = entries.map(\.keyAndValue).filter { UserText.hasShellSyntax($0.value ?? "") }.map(\.key)
         guard !names.isEmpty else { return nil }
-        let more: String = names.count > 10 ? " and \(names.count - 10) more" : ""
         return "WARNING: \(path): quotes, spaces, comments and ${…} are part of the value of "
-            + "\(names.prefix(10).joined(separator: ", "))\(more), as in Docker; remove those that do not belong"
+            + "\(WarningSummary.list(names, limit: 10)), as in Docker; remove those that do not belong"
     }
 
     package static func parse(_ file: UserText) throws(SwarmError) -> [String] {

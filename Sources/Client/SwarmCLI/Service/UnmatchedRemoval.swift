@@ -1,9 +1,8 @@
+import Compose
 import SwarmCore
 
 /// A value of a `--…-rm` flag that has removed nothing.
 package struct UnmatchedRemoval: Sendable, Equatable, CustomStringConvertible {
-    private static let maximumNames: Int = 10
-
     let flag: String
     let text: String
     /// What the flag could remove, each as the flag would name it.
@@ -12,10 +11,8 @@ package struct UnmatchedRemoval: Sendable, Equatable, CustomStringConvertible {
     /// A sentence about what a flag could remove.
     static func inventory(_ existing: some Sequence<String>) -> String {
         let names: [String] = Set(existing).sorted()
-        let rest: Int = names.count - maximumNames
         guard !names.isEmpty else { return "There is nothing of that kind" }
-        return "It can remove: " + names.prefix(maximumNames).map(\.printable).joined(separator: ", ")
-            + (rest > 0 ? " and \(rest) more" : "")
+        return "It can remove: " + WarningSummary.list(names, limit: 10).printable
     }
 
     package var description: String {

@@ -19,7 +19,7 @@ enum OutcomeKeeping {
         async
     {
         guard var outcome = seen else { return }
-        let label = (key: "label", value: "\(StackLabel.namespace)=\(intent.specs.namespace)")
+        let label = StackVerbs.label(intent.specs.namespace)
         let number: Int? = account.revision ?? intent.snapshot.revisions.last?.revision.number
         let configs: [Config] = (try? await client.configs(filters: [label])) ?? []
         // After another client's deployment, the wait has seen the services of that one.

@@ -9,15 +9,15 @@ struct StackDeployment {
     /// Requests for services at the same time.
     static let requestsMax = 8
     static let timeoutStandard = "10m"
+    static let timeoutFlag = Flag(
+        "timeout", .positiveDuration, "Maximum total time to wait (0 for no limit)", default: timeoutStandard)
 
     static let flags: [Flag] = [
         Flag(
             "detach", short: "d", .bool, "Exit without waiting for the services to converge",
             default: "true"),
         Flag("wait", .bool, "Wait for the services to converge (same as --detach=false)"),
-        Flag(
-            "timeout", .positiveDuration, "Maximum total time to wait (0 for no limit)",
-            default: timeoutStandard),
+        timeoutFlag,
         Flag("quiet", short: "q", .bool, "Suppress progress output"),
     ]
 
@@ -209,26 +209,26 @@ struct StackDeployment {
         }
         let failures = rollout.failures.map { [order] in "service \(order.writes[$0.key]?.name ?? ""): \($0.reason)" }
         guard !failures.isEmpty else { return }
-        let waiting = rollout.waiting.map {
-            "service \(stack)_\($0.key) was not started: it waits for \($0.reason)"
-        }
-        let isRefused = !account.refused.isEmpty
-        guard !isRefused else {
+        guard account.refused.isEmpty else {
             for name in await transit.giveBack(client) {
                 account.current = "service \(name), so that it keeps its ports"
                 account.finish("restored")
             }
-            throw CommandFailure((failures + waiting).joined(separator: "\n"))
+            throw CommandFailure((failures + unstarted(rollout)).joined(separator: "\n"))
         }
         throw await wait.watch.failure(
-            (failures + waiting).map(\.printable).joined(separator: "\n"),
+            (failures + unstarted(rollout)).map(\.printable).joined(separator: "\n"),
             about: rollout.failures.map { .service("\(stack)_\($0.key)") }, status: StackStatus.unsettled)
     }
 
     private func unfinished(_ rollout: StackRollout) -> [String] {
         rollout.rolling.map { key in
             "service \(stack)_\(key) has not converged" + (rollout.complaint(key).map { ": \($0)" } ?? "")
-        } + rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
+        } + unstarted(rollout)
+    }
+
+    private func unstarted(_ rollout: StackRollout) -> [String] {
+        rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
     }
 
     private func lines(_ rollout: StackRollout) -> [ProgressLine] {
@@ -236,7 +236,7 @@ struct StackDeployment {
         for service in intent.specs.services {
             guard let stage = rollout.stage(service.key), let progress = follower.seen[service.key] else { continue }
             guard rollout.isOpen(service.key), stage == .rolling || stage == .settled else { continue }
-            var note: String = progress.isInPlace || progress.canary != nil ? progress.failedCheck ?? "" : progress.complaint ?? ""
+            var note = (progress.isInPlace || progress.canary != nil ? progress.failedCheck : progress.complaint) ?? ""
             if note.isEmpty, let verdict = progress.verdict, verdict.concernsClients,
                 verdict.state != .starting || verdict.reason != .notListening
             {

@@ -9,7 +9,7 @@ enum StackObservation {
     static func read(_ stack: String, after before: [String: Service] = [:], _ client: EngineClient) async throws
         -> [String: ServiceProgress]
     {
-        let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
+        let label = [StackVerbs.label(stack)]
         return try await read(label, tasks: label, before, client).progress
     }
 
@@ -43,7 +43,7 @@ enum StackObservation {
 
     /// The tasks of a stack that have not ended.
     static func live(_ stack: String, _ client: EngineClient) async throws(SwarmError) -> [SwarmTask] {
-        try await client.tasks(filters: [(key: "label", value: "\(StackLabel.namespace)=\(stack)")])
+        try await client.tasks(filters: [StackVerbs.label(stack)])
             .filter { !$0.status.state.isTerminal }
     }
 }

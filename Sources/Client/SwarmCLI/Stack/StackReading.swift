@@ -42,7 +42,7 @@ package struct StackSnapshot: Sendable {
 
     /// Reads all of it side by side. A deployment must neither prune nor record a one-off command.
     static func read(_ stack: String, _ client: EngineClient, withOneOffs: Bool = false) async throws -> StackSnapshot {
-        let label = [(key: "label", value: "\(StackLabel.namespace)=\(stack)")]
+        let label = [StackVerbs.label(stack)]
         async let networks = client.networks(filters: [(key: "scope", value: "swarm")])
         async let secrets = client.secrets()
         async let configs = client.configs()

@@ -83,7 +83,7 @@ enum StackSource {
         swarm?.warn(on: invocation.console)
         var restricted: [String] = []
         if specs.hasAddedSettings || !project.composeRules.isEmpty, !invocation.isOn("apply-all-keys") {
-            let label = (key: "label", value: "\(StackLabel.namespace)=\(specs.namespace)")
+            let label = StackVerbs.label(specs.namespace)
             let deployed: [ServiceSpec] = try await invocation.client.services(filters: [label]).map(\.spec)
             warnings += project.composeRules.keepBehavior(of: deployed, in: &specs)
             if swarm?.level ?? .floor >= .newest {

@@ -1,3 +1,4 @@
+import Compose
 import FoundationEssentials
 import SwarmClient
 import SwarmCore
@@ -83,11 +84,11 @@ struct SecretRotate {
         }
         for user in try await client.get(path, as: [SecretUser].self) {
             if !user.outdatedTasks.isEmpty {
-                problems.append("\(user.name): the old value is still in \(Self.list(user.outdatedTasks))")
+                problems.append("\(user.name): the old value is still in \(WarningSummary.list(user.outdatedTasks))")
             }
             if !user.stoppingTasks.isEmpty {
                 invocation.console.complain(
-                    "Warning: still stopping, with the old value: \(Self.list(user.stoppingTasks))")
+                    "Warning: still stopping, with the old value: \(WarningSummary.list(user.stoppingTasks))")
             }
         }
         return problems
@@ -110,9 +111,5 @@ struct SecretRotate {
         if !isQuiet { invocation.console.print("Updating service \(name)") }
         try await ServiceWait.run(
             service.id, name: name, invocation, isRollback: service.updateStatus?.isRollback == true)
-    }
-
-    private static func list(_ tasks: [String]) -> String {
-        tasks.prefix(5).joined(separator: ", ") + (tasks.count > 5 ? " and \(tasks.count - 5) more" : "")
     }
 }

@@ -42,13 +42,16 @@ final class Wait {
 
     var isOverdue: Bool { deadline.map { StackClock.now >= $0 } == true }
 
+    /// A slow manager, which may also run the awaited tasks, is asked less often.
+    static func pause(after read: Duration) -> Duration { min(max(read * 4, .milliseconds(200)), .seconds(1)) }
+
     /// Repeats `look` until it leaves nothing open. It throws whenever the wait ends before that.
     func until(_ look: () async throws -> Pending?) async throws {
         Interrupt.watch()
         defer { Interrupt.ignore() }
         invocation.console.flush()
         while true {
-            let pacer = PollPacer()
+            let began: Instant = StackClock.now
             guard let open = try await Outage.outlast(invocation.console, until: deadline, look) else { return }
             if Interrupt.happened {
                 throw CommandFailure(try await open.words("the wait was interrupted"), status: StackStatus.interrupted)
@@ -66,7 +69,7 @@ final class Wait {
                 let reason: String = (limit.flag.map { "--" + $0 } ?? "the time limit") + " (\(time)) has expired"
                 throw try await failure(reason, open, status: StackStatus.timedOut)
             }
-            try await pacer.pause()
+            try await Task.sleep(for: Self.pause(after: StackClock.now - began))
         }
     }
 

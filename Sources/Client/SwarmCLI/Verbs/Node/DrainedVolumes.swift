@@ -1,11 +1,11 @@
 import APITypes
+import Compose
 import SwarmCore
 import SwarmModel
 
 /// What the volumes on a drained node mean for `node update --wait`, from successive polls.
 struct DrainedVolumes: Sendable {
     static let pollInterval: Duration = .seconds(1)
-    private static let maximumListed: Int = 20
 
     private(set) var progress = VolumeProgressLines()
     /// Why the node keeps a task. It is set only while no other data moves.
@@ -55,9 +55,8 @@ struct DrainedVolumes: Sendable {
         let names: [String] = volumes.filter { $0.nodeID == node.id && [.ok, .unused, .backingUp].contains($0.state) }
             .map(\.name)
         guard !names.isEmpty else { return nil }
-        let rest: String = names.count > maximumListed ? " and \(names.count - maximumListed) more" : ""
         return "Warning: node \(node.displayName) still has the data of these volumes: "
-            + "\(names.prefix(maximumListed).joined(separator: ", "))\(rest). Before you remove the node, move them "
+            + "\(WarningSummary.list(names, limit: 20)). Before you remove the node, move them "
             + "with `swarmctl volume move --node NODE VOLUME`."
     }
 }

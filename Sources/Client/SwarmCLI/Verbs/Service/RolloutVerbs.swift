@@ -29,7 +29,8 @@ enum RolloutVerbs {
         let service: Service = try await client.service(invocation.arguments[0])
         // The counts start again with the next share.
         let before: CanaryReport? = try await report(on: service, client)?.canary
-        let answer: [UInt8] = try await client.bytes(.post, path(service, "promote"), invocation.isOn("all") ? ["all": "true"] : [:])
+        let answer: [UInt8] = try await client.bytes(
+            .post, path(service, "promote"), invocation.isOn("all") ? ["all": "true"] : [:])
         for warning in try EngineClient.warnings(in: answer) { invocation.console.complain(warning) }
         if let before {
             invocation.console.print("Measured at \(before.share): \(RolloutDescription.measured(before))")

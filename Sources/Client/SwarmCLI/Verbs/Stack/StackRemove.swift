@@ -10,17 +10,13 @@ extension StackVerbs {
         flags: [
             Flag("detach", short: "d", .bool, "Do not wait for the tasks to stop", default: "true"),
             Flag("wait", .bool, "Remove services in reverse dependency order and wait for them to stop"),
-            Flag(
-                "timeout", .positiveDuration, "Maximum total time to wait (0 for no limit)",
-                default: StackDeployment.timeoutStandard),
+            StackDeployment.timeoutFlag,
         ]
     ) { invocation in
-        let waits = invocation.isOn("wait") || invocation.flags.isSet("detach") && !invocation.isOn("detach")
         let wait = try StackDeployment.makeWait(invocation)
         var complaints: [String] = []
         for stack in invocation.arguments {
-            let removal = StackRemoval(
-                stack: stack, client: invocation.client, console: invocation.console, waits: waits, wait: wait)
+            let removal = StackRemoval(stack: stack, wait: wait)
             do {
                 complaints += try await removal.run()
             } catch let error as SwarmError {
@@ -34,10 +30,9 @@ extension StackVerbs {
 /// One stack's removal: services, those that others depend on last; then what only services use.
 private struct StackRemoval {
     let stack: String
-    let client: EngineClient
-    let console: Console
-    let waits: Bool
     let wait: Wait
+    private var client: EngineClient { wait.invocation.client }
+    private var console: Console { wait.invocation.console }
 
     /// - Returns: what could not be removed, in words.
     func run() async throws -> [String] {
@@ -56,7 +51,7 @@ private struct StackRemoval {
         let rounds = StackRemovalOrder.rounds(ids.keys.sorted(), snapshot.revisions.last?.revision)
         for round in rounds {
             complaints += try await remove(round.map { (name: $0, id: ids[$0] ?? $0) })
-            guard waits else { continue }
+            guard StackDeployment.asksToWait(wait.invocation) else { continue }
             let unstopped: [String] = try await untilEnded(Set(round.compactMap { ids[$0] }))
             for line in unstopped where !complaints.contains(line) { complaints.append(line) }
         }

@@ -2,9 +2,9 @@ import Testing
 
 @testable import SwarmCLI
 
-@Suite struct PollPacerTests {
+@Suite struct WaitPaceTests {
     @Test(arguments: [(0, 200), (50, 200), (150, 600), (60_000, 1000)])
     func `a slow manager is asked less often, within limits`(read: Int, pause: Int) {
-        #expect(PollPacer.pause(after: .milliseconds(read)) == .milliseconds(pause))
+        #expect(Wait.pause(after: .milliseconds(read)) == .milliseconds(pause))
     }
 }
