@@ -55,7 +55,7 @@ package struct OneOffCheck {
     }
 
     /// The same for a release command, which runs beside the stable version as a task of the new one would.
-    func writer(beforeReleaseOf parent: Service, beside storage: [WritableStorage]) -> String? {
+    package func writer(beforeReleaseOf parent: Service, beside storage: [WritableStorage]) -> String? {
         let mayShare: Bool =
             parent.spec.startsFirst && !parent.spec.hasSingleWriter
             && DatabaseHandover(to: parent, in: store).place == nil
