@@ -27,3 +27,15 @@ package struct AwaitedJobs: Sendable {
         }
     }
 }
+
+extension StackPlan {
+    /// For a rollback: removes the jobs that it leaves alone and that have failed, so that they are not tried again.
+    package mutating func removeFailedJobs(of specs: StackSpecs, _ progress: [String: ServiceProgress]) {
+        for name in specs.services.map(\.spec.name) where services[name] == nil {
+            guard let job = progress[name], !job.isCompleted, job.complaint != nil,
+                job.tasks.contains(where: { $0.status.state == .failed || $0.status.state == .rejected })
+            else { continue }
+            changes.insert(Change(kind: .service, name: name, action: .remove), at: 0)
+        }
+    }
+}

@@ -43,14 +43,18 @@ package struct DeploymentOrder: Sendable {
 
     /// `awaitsAll` says whether the user has asked to wait.
     package init(_ specs: StackSpecs, _ plan: StackPlan, over state: StackState, awaitsAll: Bool) {
-        waits = awaitsAll || !plan.obsoleteProxies.isEmpty || Self.leavesPrunedNetwork(plan, over: state)
+        let migrates: Bool = plan.changes.contains { change in
+            guard change.kind == .service, change.action == .create || change.restartsTasks else { return false }
+            return plan.services[change.name].map { $0.hasReleaseCommand && $0.options.action != .skipRelease } == true
+        }
+        waits = awaitsAll || migrates || !plan.obsoleteProxies.isEmpty || Self.leavesPrunedNetwork(plan, over: state)
         bases = plan.changes.filter { $0.kind != .service && $0.action != .remove && $0.action != .keep }
         rollout = StackRollout(specs, plan, over: state, awaitsAll: waits)
         keys = Dictionary(specs.services.map { ($0.spec.name, $0.key) }) { first, _ in first }
         changes = Dictionary(plan.changes.filter { $0.kind == .service && $0.action != .keep }.map { ($0.name, $0) }) {
             first, _ in first
         }
-        for (name, key) in keys { writes[key] = .service(name: name) }
+        for (name, key) in keys where plan.services[name] != nil { writes[key] = .service(name: name) }
         let ports: [PortHandover] = PortHandover.all(in: plan, over: state)
         let writers: [String] = StorageHandover.predecessors(
             among: state.services.map(\.spec).filter { changes[$0.name]?.action == .remove },

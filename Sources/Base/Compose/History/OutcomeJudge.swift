@@ -22,7 +22,11 @@ package struct OutcomeJudge {
     }
 
     package func outcome(of revision: Revision, deployedAt start: Timestamp) -> RevisionOutcome {
-        let all: [RevisionOutcome] = revision.services.map { outcome(of: $0.spec, since: start) }
+        // A rollback leaves the jobs that others await as it finds them.
+        let jobs = AwaitedJobs(of: revision.specs, over: StackState(), isRollback: true, after: nil).skipped
+        let all: [RevisionOutcome] = revision.services.map(\.spec).filter { spec in
+            !jobs.contains(spec.name) || services[spec.name].map { fulfills($0.spec, spec) } == true
+        }.map { outcome(of: $0, since: start) }
         return all.first { $0.reason != nil } ?? [.inProgress, .unknown].first(where: all.contains) ?? .converged
     }
 

@@ -43,6 +43,7 @@ import Testing
         let (state, wanted) = (VersionTests.deployed(try withCommand(1)), try withCommand(2))
         var plan = StackPlan(wanted, over: state)
         #expect(writes(wanted, plan, over: state, waits: waits) == "cache db wait web wait worker")
+        #expect(DeploymentOrder(wanted, plan, over: state, awaitsAll: false).waits)
         plan.services["st_web"]?.skipReleaseCommand()
         #expect(writes(wanted, plan, over: state, waits: false) == "cache db worker web")
     }
@@ -57,10 +58,11 @@ import Testing
         rollout.receive(.observed(["db": progress]))
         #expect(rollout.next() == ["web"])
         rollout.receive(.applied("web"))
-        progress.updateReason = .releaseCommandRunning
+        progress.service.updateStatus = UpdateStatus(state: "updating", message: "")
+        progress.service.updateStatus?.setMessage("runs", .releaseCommandRunning)
         rollout.receive(.observed(["web": progress]))
         #expect(rollout.next().isEmpty)
-        progress.updateReason = end
+        progress.service.updateStatus?.setMessage("ended", end)
         rollout.receive(.observed(["web": progress]))
         #expect(rollout.next() == (end == nil ? ["worker"] : []))
     }
@@ -91,6 +93,13 @@ import Testing
         let back: StackPlan = plan(old, isRollback: true)
         #expect(writes(old, back, over: state, waits: true) == "web")
         #expect(StackRollout(old, back, over: state, awaitsAll: true).steps.map(\.key) == ["web"])
+        var stopping: StackPlan = back
+        let failed = SwarmTask(
+            id: "t", slot: 1, status: TaskStatus(state: .failed, err: "exit 1"), desiredState: .shutdown)
+        let job: Service = try #require(state.services.first { $0.spec.name == "st_migrate" })
+        stopping.removeFailedJobs(
+            of: old, ["st_migrate": ServiceProgress(job, tasks: [failed], current: ["t"], lost: [])])
+        #expect(writes(old, stopping, over: state, waits: true) == "web wait -migrate")
         #expect(plan(new).isEmpty && plan(old).touchedServices == ["st_migrate", "st_web"])
 
         let index: Int = try #require(state.services.firstIndex { $0.spec.name == "st_web" })

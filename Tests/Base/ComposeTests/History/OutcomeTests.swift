@@ -82,6 +82,22 @@ import Testing
         #expect(scene.outcome() == .unknown)
     }
 
+    @Test func `a rollback converges without the migration that it has left alone`() throws {
+        let wanted = try specs(
+            """
+            services:
+              migrate: {image: x, deploy: {mode: replicated-job}}
+              web: {image: x, depends_on: {migrate: {condition: service_completed_successfully}}}
+            """)
+        let state = VersionTests.deployed(wanted)
+        var services = state.services.sorted { $0.spec.name < $1.spec.name }
+        services[0].spec.taskTemplate.containerSpec?.image = "newer"
+        let task = SwarmTask(id: "t", serviceID: services[1].id, status: .init(state: .running), desiredState: .running)
+        let progress = ServiceProgress.all(services, tasks: [task], current: ["t"], nodes: [])
+        let judge = OutcomeJudge(services: services, progress: progress, networks: state.networks, now: Scene.time(200))
+        #expect(judge.outcome(of: Revision(1, of: wanted), deployedAt: Scene.time(100)) == .converged)
+    }
+
     @Test func `a server on the loopback address fails as it does in a wait`() throws {
         var scene: Scene = try Scene()
         scene.judge(ServiceVerdict(.unreachable, .loopbackOnly))

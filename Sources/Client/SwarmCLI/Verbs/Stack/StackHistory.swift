@@ -112,6 +112,7 @@ extension StackVerbs {
         var intent = StackIntent.make(specs, snapshot, prune: .everything, origin: "rollback to \(wanted)")
         // No kept revision has these, so they are no deployment's doing, and their content could not be brought back.
         intent.plan.changes.removeAll { $0.action == .remove && ($0.kind == .secret || $0.kind == .config) }
+        intent.plan.removeFailedJobs(of: specs, try await StackObservation.read(stack, invocation.client))
         intent.skipsCanaries = true
         for name in intent.plan.touchedServices { intent.plan.services[name]?.skipReleaseCommand() }
         intent.source = record.source.map { SecretSpec(name: $0) }
