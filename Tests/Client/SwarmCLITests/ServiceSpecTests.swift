@@ -190,13 +190,13 @@ enum ServiceLine {
         #expect(container.env == ["A=1"] && container.mounts?.map(\.source) == ["w"])
     }
 
-    @Test func `an empty value takes back what was said, but for the log driver`() throws {
+    @Test func `an empty value takes back what was said`() throws {
         let said = try ServiceLine.update(
             try Self.base(), "--workdir", "/x", "--entrypoint", "sh -c", "--log-driver", "none")
         let back = try ServiceLine.update(said, "--workdir", "", "--entrypoint", "", "--args", "", "--log-driver", "")
         let container = try #require(back.taskTemplate.containerSpec)
         #expect(container.dir == nil && container.command == nil && container.args == nil)
-        #expect(back.taskTemplate.logDriver == Driver(name: "none"))
+        #expect(back.taskTemplate.logDriver == nil)
     }
 
     @Test func `two secrets for one place are refused before anybody is asked`() throws {

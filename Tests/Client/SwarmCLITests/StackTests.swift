@@ -168,7 +168,10 @@ import Testing
         #expect(!words.contains("rollback"))
         account.finish("created")
         account.revision = 2
-        let first: ConfigSpec = ConfigSpec(name: "st.revision-1", labels: [StackLabel.revision: "1"])
+        var first = ConfigSpec(name: "st.revision-1", labels: [StackLabel.revision: "1"])
+        account.history = OutcomeHistory([Config(id: "c", spec: first)])
+        #expect(!account.words("st", "no").contains("stack rollback"))
+        first.labels?[RevisionOutcome.label] = RevisionOutcome.converged.labelValue
         account.history = OutcomeHistory([Config(id: "c", spec: first)])
         #expect(account.words("st", "no").contains("`swarmctl stack rollback st`"))
     }

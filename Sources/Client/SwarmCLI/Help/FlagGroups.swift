@@ -31,7 +31,7 @@ enum FlagGroups {
             oom-score-adj
             """),
         HelpGroup("Placement", "constraint replicas-max-per-node placement-* rebalance"),
-        HelpGroup("Updates and rollbacks", "update-* canary-* do rollback-*"),
+        HelpGroup("Updates and rollbacks", "update-* release-* canary-* do rollback-*"),
         HelpGroup("Restarts and stops", "restart-* stop-* drain-* disruption-*"),
         HelpGroup("Volumes and backups", "backup-* volume-* persist-* accept-data-loss"),
         HelpGroup("Jobs", "cron-* max-concurrent run-*"),
