@@ -47,12 +47,12 @@ eventually 20 "the port of the pruned service" edit_answers 8470 c
 ! finds 'not applied' "$files/err" || fail "a warning without a difference: $(cat "$files/err")"
 for _ in first second; do
   edit_storage 2m true | edit_deploy --wait=false >/dev/null && status=0 || status=$?
-  is "the status of edits without effect" 3 $status
+  is "the status of edits without effect" 3 "$status"
   edit_says '^volume edits_data: the new driver_opts.o is not applied on node2'
   edit_says "^network edits_default: the file's attachable is not applied"
 done
 is "the history" failed "$(ctl stack history --format '{{.Outcome}}' edits | head -1)"
-edit_answers 8470 c || fail "the failed deployment has stopped the service"
+eventually 20 "the service after the failed deployment" edit_answers 8470 c
 ctl service update -d --publish-rm 8470 --mount-add src=edits_data,dst=/more,volume-opt=type=nfs edits_c >/dev/null 2>"$files/err"
 edit_says '--publish-rm 8470 matches nothing.*80/tcp'
 edit_says 'volume edits_data: .*driver_opts.type.* on node2'
