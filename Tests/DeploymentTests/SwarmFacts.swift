@@ -89,6 +89,8 @@ struct SwarmFacts {
         request.spec.env?.removeAll { $0.hasPrefix("SWARMD_VOLUME_GENERATION=") }
         effects.formUnion(try lines(json: request.spec, subject))
         (request.id, request.name, request.spec) = ("", "", ContainerSpec())
+        // Without ports of its own, a task expects those of the tasks that happened to run at its start.
+        if container.assigned?.checkedPorts.isEmpty == true { request.expectedPorts = nil }
         // Either path may place a task on another node.
         request.nodeName = request.nodeName.map { _ in "its node" }
         request.labels = request.labels.filter { !$0.key.hasPrefix("com.docker.swarm.") }
