@@ -124,7 +124,7 @@ package struct ServiceProgress: Sendable, Equatable {
         exhaustion = Self.exhausted(service, own, ended: ended).map {
             "its tasks fail and are not started again: \(Self.reason($0))"
         }
-        // Whoever scales a service to zero relies on its having stopped.
+        // A user who scales a service to zero expects that its tasks have stopped.
         isRunning = running + completed >= wanted && (wanted > 0 || !isGlobal && leaving == 0) && !isUpdating
         if let status = service.updateStatus, status.describesCanary {
             (canary, complaint, isHeld) = (status.message, complaint ?? status.message, status.awaitsPromotion)
