@@ -33,12 +33,13 @@ for i in range(6):
     s.sendto(b"x", (sys.argv[1], 5300)); sys.stdout.write(s.recv(99).decode())'
 vip=$(ask both.1 udp)
 answers() { cluster enter 1 both.1 python3 -c "$six" "$vip"; }
-both() { [ "$(answers | awk '{print $1}' | sort -u | wc -l)" = 2 ]; }
-eventually 10 "both tasks to answer datagrams" both
+both() { [ "$("$1" | awk '{print $1}' | sort -u | wc -l)" = 2 ]; }
+eventually 10 "both tasks to answer datagrams" both answers
 is "the datagrams' source" "$(ask both.1 both.1.app)" "$(answers | awk '{print $2}' | sort -u)"
-outside=$(cluster client python3 -c "$six" 198.18.0.11)
-is "the datagrams' source outside" 198.18.0.200 "$(awk '{print $2}' <<<"$outside" | sort -u)"
-is "tasks that answered outside" 2 "$(awk '{print $1}' <<<"$outside" | sort -u | wc -l)"
+from_outside() { cluster client python3 -c "$six" 198.18.0.11; }
+# The node reads each task's sockets in its own turn, and meanwhile prefers the one that it has seen to listen.
+eventually 15 "both tasks to answer outside" both from_outside
+is "the datagrams' source outside" 198.18.0.200 "$(from_outside | awk '{print $2}' | sort -u)"
 stop_servers
 
 echo "== names"
