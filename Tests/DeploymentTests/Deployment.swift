@@ -23,12 +23,11 @@ struct Deployment {
         }
         var resolved: StackSpecs = StackVersions.resolve(wanted, over: state, sameSecrets: Set(same.map(\.id)))
         let renames: [String] = resolved.markRenames(over: state, prunes: prunes, canWait: true)
-        warnings =
-            renames + UnappliedEdits.networks(resolved, over: state)
-            + UnappliedEdits.volumes(of: resolved.services.map(\.spec), over: state.services.map(\.spec))
+        let edits = UnappliedEdits(resolved, over: state)
+        warnings = renames + edits.warnings
         specs = resolved
         self.state = state
-        shortfalls = UnappliedEdits.shortfalls(resolved, over: state)
+        shortfalls = edits.shortfalls
         plan = StackPlan(specs, over: state, prune: prunes ? .everything : .nothing)
         request = RehearsalRequest(specs: specs, plan: plan, over: state, awaitsAll: waits)
     }

@@ -10,9 +10,9 @@ import Testing
         let network = "networks: {n: {driver_opts: {encrypted: \(value)}}}"
         let specs = try specs("services: {a: {image: x, networks: [n]}}\n" + network)
         let clear = StackState(networks: [Network(id: "n", spec: NetworkSpec(name: "st_n"))])
-        #expect(UnappliedEdits.networks(specs, over: clear).joined().contains("stays clear text"))
+        #expect(UnappliedEdits(specs, over: clear).warnings.joined().contains("stays clear text"))
         let encrypted = StackState(networks: specs.networks.map { Network(id: "n", spec: $0) })
-        #expect(UnappliedEdits.networks(specs, over: encrypted) == [])
+        #expect(UnappliedEdits(specs, over: encrypted).warnings == [])
     }
 
     /// The services that are sent while no task ever starts.

@@ -69,7 +69,6 @@ import Testing
     private func warnings(
         _ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()
     ) -> [String] {
-        UnappliedEdits.networks(specs, over: state)
-            + UnappliedEdits.volumes(of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
+        UnappliedEdits(specs, over: state, onNodes: onNodes).warnings
     }
 }

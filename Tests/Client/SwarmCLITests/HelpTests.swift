@@ -41,13 +41,13 @@ import Testing
     }
 
     @Test func `every command of a long list is in exactly one group`() {
-        check(CommandGroups.all, file: "CommandGroups.swift", limit: HelpGroup.ungroupedCommandsMax) {
+        check(CommandGroups.all, file: "CommandGroups.swift", limit: 7) {
             $0.children.filter { !$0.isHidden }.map(\.name)
         }
     }
 
     @Test func `every flag of a long list is in exactly one group`() {
-        check(FlagGroups.all, file: "FlagGroups.swift", limit: HelpGroup.ungroupedFlagsMax) {
+        check(FlagGroups.all, file: "FlagGroups.swift", limit: 12) {
             $0.flags.filter { !$0.isHidden }.map(\.name)
         }
     }

@@ -47,7 +47,7 @@ extension StackSpecs {
     /// service is removed first anyway, and `canWait` whether the swarm knows `volume.wait-for`.
     package mutating func markRenames(over state: StackState, prunes: Bool, canWait: Bool) -> [String] {
         let inFile: Set<String> = Set(services.map(\.spec.name))
-        let deployed: [String: Service] = Dictionary(state.services.map { ($0.spec.name, $0) }) { first, _ in first }
+        let deployed: [String: Service] = state.servicesByName
         let left: [Service] = state.services.filter { service in
             !prunes && service.spec.labels?[StackLabel.namespace] == namespace && !inFile.contains(service.spec.name)
         }.sorted { ($0.createdAt, $0.spec.name) < ($1.createdAt, $1.spec.name) }

@@ -14,6 +14,8 @@ package struct StackState: Sendable {
     ) {
         (self.networks, self.secrets, self.configs, self.services) = (networks, secrets, configs, services)
     }
+
+    package var servicesByName: [String: Service] { Dictionary(services.map { ($0.spec.name, $0) }) { old, _ in old } }
 }
 
 /// What a deployment would do, object by object, in the order in which it would.

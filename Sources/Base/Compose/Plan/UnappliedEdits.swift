@@ -2,40 +2,28 @@ package import APITypes
 package import SwarmModel
 
 /// Finds the settings of networks and volumes that a change leaves without effect, because the object exists already.
-package enum UnappliedEdits {
-    /// One line for each network that exists with other settings.
-    package static func networks(_ specs: StackSpecs, over state: StackState) -> [String] {
-        differences(specs, state).map { spec, old, keys in
-            let isClear: Bool = spec.isEncrypted && !old.isEncrypted
+package struct UnappliedEdits {
+    /// One line for each network and volume that exists with other settings.
+    package private(set) var warnings: [String] = []
+    /// Names those that behave other than asked, such as `network shop_default`. Labels change no behaviour.
+    package private(set) var shortfalls: [String] = []
+
+    package init(_ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()) {
+        for spec in specs.networks {
+            guard let old = state.networks.first(where: { $0.spec.name == spec.name })?.spec else { continue }
+            let keys: [String] = StackPlan.differences(from: old, to: spec).compactMap(\.key)
+            let risk: String = spec.isEncrypted && !old.isEncrypted ? ", so its traffic stays clear text" : ""
             let remedy: String =
                 old.labels?[StackLabel.namespace] == specs.namespace
                 ? "remove the stack and deploy it again" : "declare it external: this stack has not created it"
-            return "network \(spec.name): the file's \(subject(keys)) not applied, "
-                + "because an existing network cannot be changed\(isClear ? ", so its traffic stays clear text" : ""). "
-                + "Give it a new name, or \(remedy)"
+            let cause: String = "because an existing network cannot be changed\(risk). Give it a new name, or \(remedy)"
+            add("network \(spec.name)", "the file's", keys, ", " + cause)
         }
+        addVolumes(specs.services.map(\.spec), state.services.map(\.spec), onNodes)
     }
 
-    /// Names each network and volume that stays other than the files say, such as `network shop_default`.
-    ///
-    /// Labels change no behaviour, so they do not count.
-    package static func shortfalls(
-        _ specs: StackSpecs, over state: StackState, onNodes: VolumeComparison = VolumeComparison()
-    ) -> [String] {
-        func counts(_ keys: [String]) -> Bool { keys.contains { !$0.hasPrefix("labels") } }
-        let volumes = differences(specs.services.map(\.spec), state.services.map(\.spec), onNodes)
-        return differences(specs, state).filter { counts($0.keys) }.map { "network \($0.spec.name)" }
-            + volumes.filter { counts($0.keys) }.map { "volume \($0.name)" }
-    }
-
-    private static func differences(
-        _ specs: StackSpecs, _ state: StackState
-    ) -> [(spec: NetworkSpec, old: NetworkSpec, keys: [String])] {
-        specs.networks.compactMap { spec in
-            guard let old = state.networks.first(where: { $0.spec.name == spec.name })?.spec else { return nil }
-            let keys: [String] = StackPlan.differences(from: old, to: spec).compactMap(\.key)
-            return keys.isEmpty ? nil : (spec, old, keys)
-        }
+    package init(from old: ServiceSpec, to new: ServiceSpec, onNodes: VolumeComparison) {
+        addVolumes([new], [old], onNodes)
     }
 
     /// The volumes of these services that the nodes can compare with theirs.
@@ -44,46 +32,32 @@ package enum UnappliedEdits {
         return volumes(of: services).filter { !$0.isEmpty && !hasTemplate($0) && seen.insert($0).inserted }
     }
 
-    /// One line for each volume that exists with other settings.
-    ///
     /// Where `onNodes` cannot tell, a volume is taken to be as the `deployed` services define it. Such a difference
     /// shows only in the change that makes it.
-    package static func volumes(
-        of services: [ServiceSpec], over deployed: [ServiceSpec], onNodes: VolumeComparison = VolumeComparison()
-    ) -> [String] {
-        differences(services, deployed, onNodes).map { line($0.name, keys: $0.keys, place: $0.place) }
-    }
-
-    private static func differences(
-        _ services: [ServiceSpec], _ deployed: [ServiceSpec], _ onNodes: VolumeComparison
-    ) -> [(name: String, keys: [String], place: String)] {
-        let earlier: [String: [VolumeDefinition]] = Dictionary(grouping: volumes(of: deployed), by: \.name)
+    private mutating func addVolumes(_ new: [ServiceSpec], _ deployed: [ServiceSpec], _ onNodes: VolumeComparison) {
+        let earlier: [String: [VolumeDefinition]] = Dictionary(grouping: Self.volumes(of: deployed), by: \.name)
         let reported: [String: [VolumeComparison.Difference]] = Dictionary(grouping: onNodes.differences, by: \.name)
-        let wanted: [String: [VolumeDefinition]] = Dictionary(grouping: volumes(of: services), by: \.name)
-        return wanted.sorted { $0.key < $1.key }.compactMap { name, definitions in
-            if let found = reported[name] {
-                return (name, found.flatMap(\.keys), "on " + WarningSummary.list(found.map(\.node)))
-            }
+        let wanted: [String: [VolumeDefinition]] = Dictionary(grouping: Self.volumes(of: new), by: \.name)
+        for (name, definitions) in wanted.sorted(by: { $0.key < $1.key }) {
             // Each task gets a new volume of such a name.
-            guard !name.contains(".Task.ID"), !name.contains(".Task.Name") else { return nil }
-            let keys: [String] = definitions.filter {
-                !$0.isEmpty && (!onNodes.isComplete || hasTemplate($0) || $0.driver != "local")
-            }.flatMap { definition -> [String] in
-                let all: [[String]] = (earlier[name] ?? []).map(definition.differences(from:))
-                return all.min { $0.count < $1.count } ?? []
-            }
-            return keys.isEmpty ? nil : (name, keys, "on the nodes that have it")
+            guard !name.contains(".Task.ID"), !name.contains(".Task.Name") else { continue }
+            let assumed: [String] = definitions.filter {
+                !$0.isEmpty && (!onNodes.isComplete || Self.hasTemplate($0) || $0.driver != "local")
+            }.flatMap { (earlier[name] ?? []).map($0.differences(from:)).min { $0.count < $1.count } ?? [] }
+            let place: String = reported[name].map { WarningSummary.list($0.map(\.node)) } ?? "the nodes that have it"
+            let rest: String =
+                " on \(place), because an existing volume keeps its options and labels. Give it a new name, or remove "
+                + "it there with `swarmctl volume rm` once no task uses it. Either way, data on the node's disk does "
+                + "not come along"
+            add("volume \(name)", "the new", Set(reported[name]?.flatMap(\.keys) ?? assumed).sorted(), rest)
         }
     }
 
-    private static func line(_ name: String, keys: [String], place: String) -> String {
-        "volume \(name): the new \(subject(Set(keys).sorted())) not applied \(place), "
-            + "because an existing volume keeps its options and labels. Give it a new name, or remove it there with "
-            + "`swarmctl volume rm` once no task uses it. Either way, data on the node's disk does not come along"
-    }
-
-    private static func subject(_ keys: [String]) -> String {
-        WarningSummary.list(keys) + (keys.count == 1 ? " is" : " are")
+    private mutating func add(_ object: String, _ owner: String, _ keys: [String], _ rest: String) {
+        guard !keys.isEmpty else { return }
+        let verb: String = keys.count == 1 ? "is" : "are"
+        warnings.append("\(object): \(owner) \(WarningSummary.list(keys)) \(verb) not applied\(rest)")
+        if keys.contains(where: { !$0.hasPrefix("labels") }) { shortfalls.append(object) }
     }
 
     private static func volumes(of services: [ServiceSpec]) -> [VolumeDefinition] {

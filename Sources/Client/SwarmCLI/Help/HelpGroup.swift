@@ -1,9 +1,5 @@
 /// A heading of `--help`, with the commands or flags that belong under it.
 package struct HelpGroup: Sendable {
-    /// Longer lists than these must have groups.
-    package static let ungroupedCommandsMax: Int = 7
-    package static let ungroupedFlagsMax: Int = 12
-
     package let title: String
     /// Names in the order of display. `env` also stands for `env-add` and `env-rm`, and `cron-*` for every name with
     /// that first word. The most exact entry wins.

@@ -13,12 +13,9 @@ enum EditWarnings {
         let onNodes: VolumeComparison = await comparison(specs.services.map(\.spec), invocation.client)
         let order: DeploymentOrder = DeploymentOrder(
             specs, intent.plan, over: state, awaitsAll: StackDeployment.asksToWait(invocation))
-        let volumes: [String] = UnappliedEdits.volumes(
-            of: specs.services.map(\.spec), over: state.services.map(\.spec), onNodes: onNodes)
-        for line in UnappliedEdits.networks(specs, over: state) + volumes + order.warnings {
-            invocation.console.complain(line.printable)
-        }
-        return UnappliedEdits.shortfalls(specs, over: state, onNodes: onNodes)
+        let edits = UnappliedEdits(specs, over: state, onNodes: onNodes)
+        for line in edits.warnings + order.warnings { invocation.console.complain(line.printable) }
+        return edits.shortfalls
     }
 
     /// For `service update`, which turns `old` into `new`.
@@ -33,8 +30,8 @@ enum EditWarnings {
         }
         let removals: [String] = change.unmatchedRemovals(in: old).map(\.description)
         guard change.flags.isSet("mount-add") else { return removals }
-        let volumes: [String] = UnappliedEdits.volumes(of: [new], over: [old], onNodes: await comparison([new], client))
-        return removals + volumes.map { "Warning: " + $0.printable }
+        let edits = UnappliedEdits(from: old, to: new, onNodes: await comparison([new], client))
+        return removals + edits.warnings.map { "Warning: " + $0.printable }
     }
 
     /// Incomplete for Docker Engine, which lacks the route, and for a viewer.

@@ -82,11 +82,11 @@ struct StackDeployment {
                 try await addresses.read(intent, follower.seen, wait)
             }
             // A service that has left the files may still do the work of one that does not work yet.
+            // Beside a canary, the stable version may need it.
             let works: Bool = (unreachable + addresses.failures + intent.shortfalls).isEmpty
-            let leaving: [String] = order.removedLast.filter { $0.kind == .service }.map(\.name)
-            let needed: [String] = !works ? leaving : isHeld ? intent.plan.obsoleteProxies : []
-            for name in needed { say("Keeping service \(name) until a deployment has finished.") }
-            if works { try await prune(order.removedLast.filter { $0.kind != .service || !needed.contains($0.name) }) }
+            let needed = order.removedLast.filter { $0.kind == .service && (!works || isHeld) }
+            for change in needed { say("Keeping service \(change.name) until a deployment has finished.") }
+            if works, !isHeld { try await prune(order.removedLast) }
         } catch let failure as CommandFailure {
             if account.wasRefusedWhole, let number = account.revision {
                 // If this fails, the revision only stays in the history.
@@ -118,19 +118,11 @@ struct StackDeployment {
 
     private mutating func createBases() async throws {
         for change in order.bases {
-            let name = change.object ?? change.name
-            switch change.action {
-            case .create, .replace:
-                say("Creating \(change.kind.rawValue) \(name)")
-                account.current = "\(change.kind.rawValue) \(name)"
-                try await create(change.kind, name)
-            case .update:
-                say("Updating \(change.kind.rawValue) \(name)")
-                account.current = "\(change.kind.rawValue) \(name)"
-                try await relabel(change.kind, name)
-            case .remove, .keep: continue
-            }
-            account.finish(change.action == .update ? "updated" : "created")
+            let (name, isNew) = (change.object ?? change.name, change.action != .update)
+            say("\(isNew ? "Creating" : "Updating") \(change.kind.rawValue) \(name)")
+            account.current = "\(change.kind.rawValue) \(name)"
+            if isNew { try await create(change.kind, name) } else { try await relabel(change.kind, name) }
+            account.finish(isNew ? "created" : "updated")
         }
     }
 
@@ -228,7 +220,10 @@ struct StackDeployment {
     }
 
     private func unstarted(_ rollout: StackRollout) -> [String] {
-        rollout.waiting.map { "service \(stack)_\($0.key) was not started: it waits for \($0.reason)" }
+        rollout.waiting.map { key, reason in
+            let exists: Bool = intent.snapshot.state.services.contains { $0.spec.name == "\(stack)_\(key)" }
+            return "service \(stack)_\(key) was not \(exists ? "updated" : "started"): it waits for \(reason)"
+        }
     }
 
     private func lines(_ rollout: StackRollout) -> [ProgressLine] {
@@ -337,11 +332,5 @@ struct StackDeployment {
     private func say(_ line: String) {
         invocation.console.print(line)
         invocation.console.flush()
-    }
-}
-
-extension StackState {
-    fileprivate var servicesByName: [String: Service] {
-        Dictionary(services.map { ($0.spec.name, $0) }) { first, _ in first }
     }
 }

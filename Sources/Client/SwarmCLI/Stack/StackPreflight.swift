@@ -46,9 +46,8 @@ enum StackPreflight {
     }
 
     private static func riskySpecs(_ intent: StackIntent) -> [ServiceSpec] {
-        let specs: [ServiceSpec] = intent.snapshot.state.services.map(\.spec)
-        let deployed: [String: ServiceSpec] = Dictionary(specs.map { ($0.name, $0) }) { first, _ in first }
-        return intent.plan.services.values.filter { $0.mayHarmData(after: deployed[$0.name]) }
+        let deployed: [String: Service] = intent.snapshot.state.servicesByName
+        return intent.plan.services.values.filter { $0.mayHarmData(after: deployed[$0.name]?.spec) }
     }
 
     /// A complete rehearsal has judged the writes together. One by one, a volume that changes hands looks abandoned.

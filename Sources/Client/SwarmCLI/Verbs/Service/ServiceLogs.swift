@@ -27,6 +27,9 @@ enum LogFlags {
         Flag("grep", .string, "Show only lines that contain this text; --tail then counts those"),
         Flag("ignore-case", short: "i", .bool, "Let --grep ignore the case of ASCII letters"),
         Flag("removed", .bool, "Include removed services of the same name or stack"),
+        Flag("no-resolve", .bool, "Do not map IDs to Names in output"),
+        Flag("no-task-ids", .bool, "Do not include task IDs in output"),
+        Flag("no-trunc", .bool, "Do not truncate output"),
     ]
 
     /// The request's parameters, apart from `details`.
@@ -76,12 +79,7 @@ extension ServiceVerbs {
     static let logs = Command(
         "logs", "Fetch the logs of a service or task", usage: "[OPTIONS] SERVICE|TASK",
         arguments: .exactly(1),
-        flags: LogFlags.shared + LogFlags.gathered + [
-            Flag("no-resolve", .bool, "Do not map IDs to Names in output"),
-            Flag("no-task-ids", .bool, "Do not include task IDs in output"),
-            Flag("no-trunc", .bool, "Do not truncate output"),
-            Flag("raw", .bool, "Do not neatly format logs"),
-        ]
+        flags: LogFlags.shared + LogFlags.gathered + [Flag("raw", .bool, "Do not neatly format logs")]
     ) { invocation in
         let client = invocation.client
         let argument = invocation.arguments[0]

@@ -6,11 +6,7 @@ import SwarmModel
 extension StackVerbs {
     static let logs = Command(
         "logs", "Fetch the logs of all services of a stack", usage: "[OPTIONS] STACK", arguments: .exactly(1),
-        flags: LogFlags.shared + LogFlags.gathered + [
-            Flag("no-resolve", .bool, "Do not map IDs to Names in output"),
-            Flag("no-task-ids", .bool, "Do not include task IDs in output"),
-            Flag("no-trunc", .bool, "Do not truncate output"),
-        ]
+        flags: LogFlags.shared + LogFlags.gathered
     ) { invocation in
         let (client, stack) = (invocation.client, invocation.arguments[0])
         let request = try LogRequest(invocation, wantsDetails: true)

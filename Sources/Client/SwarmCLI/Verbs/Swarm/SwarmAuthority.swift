@@ -55,18 +55,13 @@ extension SwarmVerbs {
     }
 
     private static func waitForRotation(_ invocation: Invocation) async throws {
-        let isQuiet = invocation.isOn("quiet")
-        var progress = RootRotationProgress(
-            isTerminal: invocation.console.isTerminal, columns: invocation.console.columns)
-        try await Wait(invocation).until {
+        let (wait, console) = (Wait(invocation), invocation.console)
+        try await wait.until {
             let cluster = try await invocation.client.cluster()
             let nodes = try await invocation.client.nodes()
-            let isOver = progress.take(cluster, nodes)
-            if !isQuiet {
-                invocation.console.write(Drawing(text: progress.takeText()))
-                invocation.console.flush()
-            }
-            if isOver { return nil }
+            let progress = RootRotationProgress(cluster, nodes)
+            wait.show(progress.lines(isTerminal: console.isTerminal, columns: console.columns))
+            if progress.isOver { return nil }
             return Wait.Pending(subjects: nodes.filter { $0.status.state == "down" }.map { .node($0.id) }) {
                 Interrupt.happened
                     ? "Operation continuing in background.\nUse `swarmctl info` to check progress."
@@ -109,63 +104,36 @@ package struct RootRotationProgress: Sendable {
     /// Docker draws no bar on a narrower terminal.
     private static let barColumnsMin = 110
 
-    private let isTerminal: Bool
-    private let columns: Int
-    private var display: ProgressDisplay
-    private var lines: [ProgressLine]
-    private var text = ""
-    private var shownDigest = ""
+    private let digest: String
+    private let count: (issued: Int, trusting: Int, all: Int)
+    /// Whether every node has followed.
+    package let isOver: Bool
 
-    package init(isTerminal: Bool, columns: Int) {
-        (self.isTerminal, self.columns) = (isTerminal, columns)
-        display = ProgressDisplay(isTerminal: isTerminal, columns: columns)
-        lines = [
-            ProgressLine("digest", "desired root digest: "), ProgressLine("issued", "  rotated TLS certificates: "),
-            ProgressLine("trusted", "  rotated CA certificates:  "),
-        ]
-        if isTerminal {
-            text = display.show(lines).text
-        } else {
-            text = lines.map { $0.text + "\n" }.joined()
-        }
-    }
-
-    /// - Returns: whether every node has followed.
-    package mutating func take(_ cluster: Cluster, _ nodes: [Node]) -> Bool {
+    package init(_ cluster: Cluster, _ nodes: [Node]) {
         let wanted = cluster.tlsInfo
-        let digest = "desired root digest: sha256:" + Digest.sha256(Array((wanted.trustRoot ?? "").utf8))
-        let issued = nodes.filter { node in
-            let own = node.description.tlsInfo
-            return own.certIssuerPublicKey == wanted.certIssuerPublicKey
-                && own.certIssuerSubject == wanted.certIssuerSubject
+        digest = Digest.sha256(Array((wanted.trustRoot ?? "").utf8))
+        let issued = nodes.map(\.description.tlsInfo).count {
+            $0.certIssuerPublicKey == wanted.certIssuerPublicKey && $0.certIssuerSubject == wanted.certIssuerSubject
         }
-        let trusting = nodes.filter { $0.description.tlsInfo.trustRoot == wanted.trustRoot }
         // Roots are not counted before the certificates are done.
-        let isIssued = issued.count == nodes.count && !cluster.rootRotationInProgress
-        if isTerminal {
-            lines[0] = ProgressLine("digest", digest)
-            lines[1] = ProgressLine("issued", "  rotated TLS certificates:  " + bar(issued.count, nodes.count))
-            lines[2] = ProgressLine(
-                "trusted", "  rotated CA certificates:   " + bar(isIssued ? trusting.count : 0, nodes.count))
-            text += display.show(lines).text
-        } else if digest != shownDigest {
-            text += digest + "\n"
-            shownDigest = digest
-        }
-        return isIssued && trusting.count == nodes.count
+        let isIssued = issued == nodes.count && !cluster.rootRotationInProgress
+        let trusting = isIssued ? nodes.count { $0.description.tlsInfo.trustRoot == wanted.trustRoot } : 0
+        count = (issued, trusting, nodes.count)
+        isOver = isIssued && trusting == nodes.count
     }
 
-    /// What is to be written since the last time.
-    package mutating func takeText() -> String {
-        defer { text = "" }
-        return text
+    package func lines(isTerminal: Bool, columns: Int) -> [ProgressLine] {
+        let bars = [
+            ProgressLine("issued", "  rotated TLS certificates:  " + bar(count.issued, columns)),
+            ProgressLine("trusted", "  rotated CA certificates:   " + bar(count.trusting, columns)),
+        ]
+        return [ProgressLine("digest", "desired root digest: sha256:" + digest)] + (isTerminal ? bars : [])
     }
 
-    private func bar(_ count: Int, _ total: Int) -> String {
-        let numbers = "\(count)/\(total) nodes"
-        guard columns > Self.barColumnsMin, total > 0 else { return numbers }
-        let done = min(Self.barWidth, count * Self.barWidth / total)
-        let bar = String(repeating: "=", count: done) + ">" + String(repeating: " ", count: Self.barWidth - done)
-        return "[\(bar)] \(numbers)"
+    private func bar(_ part: Int, _ columns: Int) -> String {
+        let numbers = "\(part)/\(count.all) nodes"
+        guard columns > Self.barColumnsMin, count.all > 0 else { return numbers }
+        let done = String(repeating: "=", count: part * Self.barWidth / count.all)
+        return "[\((done + ">").padded(Self.barWidth + 1))] \(numbers)"
     }
 }
