@@ -71,7 +71,7 @@ struct NodeAPI: ControlPlane {
     /// The checks that the leader cannot make. It returns warnings, and changes nothing.
     func review(_ request: ControlRequest) async throws(SwarmError) -> [String] {
         guard request.changesServiceSpec else { return [] }
-        try await OwnPorts.check(request, on: node)
+        try await OwnHostPorts.check(request, on: node)
         var warnings: [String] = try await RollbackImageCheck(api: self).check(request).map { [$0] } ?? []
         if case .updateService(let id, _, _, _) = request, let new = request.deployedSpec, new.startsFirst {
             let store: ObjectStore = await snapshot()

@@ -35,7 +35,7 @@ final class NetworkUpdater {
 
     /// The swarm's ports are stored with the tasks, so that they stay protected between two sessions.
     private func setTasks(_ networking: DesiredNetworking, _ names: NameSpaceView, _ record: NodeRecord?) {
-        let own = OwnPorts(context.configuration, record).all
+        let own = OwnHostPorts(context.configuration, record).all
         tasks = (networking, names)
         tasks?.networking.daemonPorts = own
         standalone?.step(.occupied(Set(networking.publishedPorts.map(\.key) + own.keys)))
@@ -83,7 +83,7 @@ final class NetworkUpdater {
         }
         guard let local = standalone?.machine.networking else { return }
         var (networking, names) = local.merged(into: DesiredNetworking(), NameSpaceView())
-        networking.daemonPorts = OwnPorts(context.configuration, nil).all
+        networking.daemonPorts = OwnHostPorts(context.configuration, nil).all
         _ = await context.ports.network.apply(networking, names) { _ in }
     }
 

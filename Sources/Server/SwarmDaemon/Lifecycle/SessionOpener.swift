@@ -178,7 +178,7 @@ struct SessionOpener {
             hostname: context.facts.hostname, namespaceDirectory: configuration.runDirectory + "/network/netns",
             dataPathAddress: IPv4Address(record.dataPathAddress), dataPathPort: record.dataPathPort)
         agentFacts.localSubnet = standalone.machine.bridge.subnet
-        agentFacts.daemonPorts = OwnPorts(configuration, record).all.numbers
+        agentFacts.daemonPorts = OwnHostPorts(configuration, record).all.numbers
         agentFacts.formerDataPaths = record.peerDataPaths
         agentFacts.servingExternalEndpoints = Set(record.servingEndpoints ?? [])
         var setup = ClusterSetup()

@@ -7,7 +7,7 @@ import SwarmModel
 import SwarmNode
 
 /// Finds this daemon's ports in its settings, and refuses services that would publish one.
-struct OwnPorts: Sendable {
+struct OwnHostPorts: Sendable {
     /// Those that every node of a swarm has. Empty outside a swarm.
     private var swarm: DaemonPorts = DaemonPorts()
     private(set) var all: DaemonPorts
@@ -41,7 +41,7 @@ struct OwnPorts: Sendable {
 
     /// Refuses a request that gives a service one of these ports. Each node also guards its own, which may differ.
     @NodeLoop static func check(_ request: ControlRequest, on node: LocalNode) async throws(SwarmError) {
-        let own: OwnPorts = OwnPorts(node.context.configuration, node.driver.session?.record)
+        let own: OwnHostPorts = OwnHostPorts(node.context.configuration, node.driver.session?.record)
         let (id, spec): (ObjectID?, ServiceSpec)
         switch request {
         case .createService(let new, _): (id, spec) = (nil, new)
