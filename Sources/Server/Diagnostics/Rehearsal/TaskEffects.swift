@@ -57,11 +57,21 @@ struct TaskEffects {
         if old?.id != service.id { return ", because it is removed and then created again" }
         if trace.preempted[name] != nil { return ", because it is preempted" }
         guard trace.written.contains(name), !spec.isSidecar else { return ", until a new one has started" }
-        if let storage = spec.exclusiveStorage.first { return ", because \(storage) has one writer at a time" }
+        if let storage = spec.exclusiveStorage.first(where: { !hasOtherWriter($0, than: service) }) {
+            return ", because \(storage) has one writer at a time"
+        }
         if let place = DatabaseHandover(to: service, in: trace.before).place {
             return ", because \(place.subject) has one server at a time"
         }
         return spec.startsFirst ? ", until a new one has started" : nil
+    }
+
+    /// Uploads that a worker writes to as well are no reason against a second task.
+    private func hasOtherWriter(_ storage: WritableStorage, than service: Service) -> Bool {
+        storage.kind == .volume && !service.spec.hasSingleWriter
+            && swarm.store.volumes.users(of: storage.source).contains {
+                $0.service != service.id && $0.mount.isWritable
+            }
     }
 
     /// Such a port belongs to one task, and no other node answers for it.

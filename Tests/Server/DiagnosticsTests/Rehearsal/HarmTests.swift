@@ -18,17 +18,29 @@ private typealias Stage = RehearsalStage
         return spec
     }
 
-    @Test func `a new tag for a web service and a worker that share uploads is safe`() {
+    private func releaseWithUploads(replicas: UInt64, startsFirst: Bool) -> RehearsalReport {
         func release(_ tag: String) -> [ServiceSpec] {
             [
-                Stage.service("web", image: tag, volume: "uploads", port: 80, startsFirst: true),
+                Stage.service(
+                    "web", image: tag, replicas: replicas, volume: "uploads", port: 80, startsFirst: startsFirst),
                 Stage.service("worker", image: tag, volume: "uploads"),
             ]
         }
         var stage = Stage(nodes: 2)
         for spec in release("v1") { stage.deploy(spec) }
-        let report: RehearsalReport = stage.play(.service(spec: release("v2")[0]), .service(spec: release("v2")[1]))
+        return stage.play(.service(spec: release("v2")[0]), .service(spec: release("v2")[1]))
+    }
+
+    @Test(arguments: [(1, true), (2, false), (2, true)] as [(UInt64, Bool)])
+    func `a new tag for a web service and a worker that share uploads is safe`(replicas: UInt64, startsFirst: Bool) {
+        let report: RehearsalReport = releaseWithUploads(replicas: replicas, startsFirst: startsFirst)
         #expect(report.isSafe && report.text.contains("service worker pauses"), "\(report.text)")
+    }
+
+    @Test func `shared uploads are not blamed for the gap of a single web task that stops first`() {
+        let report: RehearsalReport = releaseWithUploads(replicas: 1, startsFirst: false)
+        #expect(report.harms == ["outage web"])
+        #expect(report.text.contains("start-first") && !report.text.contains("one writer"), "\(report.text)")
     }
 
     @Test func `two database servers on one volume are harm`() {
