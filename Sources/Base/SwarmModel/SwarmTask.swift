@@ -52,6 +52,8 @@ package struct TaskStatus: Sendable, Hashable, Codable {
     package var failedChecks: FailedChecks?
     /// The paths at which a `VOLUME` of the image has given the task an anonymous volume.
     package var imageVolumes: [String]?
+    /// The ports that an `EXPOSE` of the image declares, without ranges.
+    package var imagePorts: [TaskPort]?
     /// What the node has seen at the task's writable mounts, in the order of their paths.
     package var mounts: [MountFinding]?
     /// The number of the ``StorageFence`` that the node has put into effect. The first needs no confirmation.
@@ -101,6 +103,7 @@ package struct TaskStatus: Sendable, Hashable, Codable {
             isInterrupted = "Interrupted", isChecked = "Checked", listeners = "Listeners", storedReason = "Reason",
             reasonDigest = "ReasonDigest", imageVolumes = "ImageVolumes", roleReport = "RoleReport", shownRole = "Role"
         case mounts = "Mounts", fenceNumber = "FenceNumber", ownPorts = "OwnPorts", failedChecks = "FailedChecks"
+        case imagePorts = "ImagePorts"
     }
 }
 

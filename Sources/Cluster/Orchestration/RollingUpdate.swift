@@ -38,6 +38,7 @@ extension Workspace {
             return updateProgress(service)
         }
         if giveUpOnFailures(movable, &service, config, isRollback: isRollback) { return }
+        if releaseWorkers(among: movable, of: &service) { return updateProgress(service) }
         let open = outdated.filter { !$0.isGivenUp }.map(\.slot)
         let busy = movable.filter { isBusy($0, config) }
         // A slot that had no node before does not decide the update, once the new version was seen to serve.
@@ -86,7 +87,8 @@ extension Workspace {
         ordered = ordered.filter { !goesLast($0) } + ordered.filter(goesLast)
         let batch = urgent + ordered.prefix(max(0, room - urgent.count))
         let changes = draft.changes
-        obstacle = replace(batch, of: &service, startFirst: service.startsFirst, ports: ports) ?? obstacle
+        let listener = RequiredListener(of: service, for: batch, isProven: isProven, in: store)
+        obstacle = replace(batch, of: &service, ports: ports, listener) ?? obstacle
         if draft.changes == changes, enforceDeadline(of: service, movable, config, obstacle: obstacle) { return }
         draft.put(.service(service))
     }
@@ -208,7 +210,7 @@ extension Workspace {
     /// A running task is not stopped for a replacement that would get no address. The update waits and reports why.
     /// - Returns: what the update waits for, if it does.
     private mutating func replace(
-        _ slots: [Slot], of service: inout Service, startFirst: Bool, ports: RequiredPorts?
+        _ slots: [Slot], of service: inout Service, ports: RequiredPorts?, _ listener: RequiredListener
     ) -> String? {
         guard !slots.isEmpty, let ports else { return nil }
         var forecast = AddressForecast(for: service, in: draft)
@@ -219,10 +221,10 @@ extension Workspace {
                 revisit(at: now)
                 return nil
             }
-            let startFirst: Bool = startFirst && !handsOverFiles(slot, of: service)
+            let startFirst: Bool = service.startsFirst && !handsOverFiles(slot, of: service)
             if !startFirst { verdict = forecast.admitReplacement(of: slot.current) }
             guard verdict == .available else { break }
-            held = replace(slot, of: service, startFirst: startFirst, ports: ports) ?? held
+            held = replace(slot, of: service, startFirst: startFirst, ports: ports, listener) ?? held
         }
         if verdict != .available { awaitsOtherService = true }
         let operation = service.updateStatus?.isRollback == true ? "rollback" : "update"
@@ -254,7 +256,7 @@ extension Workspace {
 
     /// Returns what the slot waits for, if its task may not stop yet.
     private mutating func replace(
-        _ slot: Slot, of service: Service, startFirst: Bool, ports: RequiredPorts
+        _ slot: Slot, of service: Service, startFirst: Bool, ports: RequiredPorts, _ listener: RequiredListener
     ) -> String? {
         let isExcluded = isExcluded(slot, by: service)
         var old = isExcluded ? nil : slot.live.first
@@ -271,7 +273,9 @@ extension Workspace {
         }
         // A rollback must not wait for a port that only the abandoned version has opened.
         guard var new, service.updateStatus?.isRollback != true else { return nil }
-        new.requiredPorts = RequiredPorts.of(new, in: slot, standbyPorts: ports.standbyPorts(of: slot))
+        new.requiredPorts =
+            RequiredPorts.of(new, in: slot, standbyPorts: ports.standbyPorts(of: slot))
+            ?? listener.ports(of: new, in: slot)
         if new.requiredPorts != nil { draft.put(.task(new)) }
         return nil
     }

@@ -51,7 +51,7 @@ extension World {
             case .listeners(let found): "\(id.prefix(5)) lacks the ports \(found?.missing.map(\.port) ?? [])"
             case .failed(_, let reason, _): "\(id.prefix(5)) failed, \(reason)"
             case .begin, .desired, .imageReady, .networkAttached, .created, .started, .withdrawn, .stopped,
-                .detached, .namespaceCreated, .imageVolumesFound, .mountsFound,
+                .detached, .namespaceCreated, .imageVolumesFound, .imagePortsFound, .mountsFound,
                 .removed, .healthCheckFound, .exited, .health, .adopted, .draining, .readiness, .primaryProbed,
                 .handOverEnded, .leased, .leaseFailed, .roleUnknown, .ownPorts, .failedChecks:
                 "\(id.prefix(5)) \("\(event)".prefix(12))"

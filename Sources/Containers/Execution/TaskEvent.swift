@@ -34,6 +34,8 @@ package enum TaskEvent: Sendable, Equatable {
     case healthCheckFound
     /// The paths of the anonymous volumes that the image has added.
     case imageVolumesFound([String])
+    /// The ports that the image declares, such as `80/tcp`.
+    case imagePortsFound([String])
     /// All that the node has seen at the task's mounts so far.
     case mountsFound([MountFinding])
     case exited(code: Int, oomKilled: Bool, cause: StatusReason? = nil)

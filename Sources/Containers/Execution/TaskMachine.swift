@@ -131,6 +131,10 @@ package struct TaskMachine: Sendable, Equatable {
         case .imageVolumesFound(let paths):
             status.imageVolumes = paths.isEmpty ? nil : paths
             return []
+        case .imagePortsFound(let names):
+            let declared: [TaskPort] = TaskPort.withoutRanges(Set(names.compactMap { TaskPort($0) }))
+            status.imagePorts = declared.isEmpty ? nil : Array(declared.prefix(TaskPort.maximumChecked))
+            return []
         case .mountsFound(let findings):
             status.mounts = findings.isEmpty ? nil : findings
             return []

@@ -67,7 +67,7 @@ import Testing
                 (status.isNotReady, status.isInterrupted) = (nil, nil)
                 (status.isChecked, status.listeners, status.reasonDigest) = (nil, nil, nil)
                 (status.imageVolumes, status.roleReport, status.mounts, status.fenceNumber) = (nil, nil, nil, nil)
-                status.ownPorts = nil
+                (status.ownPorts, status.imagePorts) = (nil, nil)
                 status.failedChecks = nil
                 value = try #require(status as? Value)
             }

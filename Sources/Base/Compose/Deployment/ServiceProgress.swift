@@ -114,7 +114,7 @@ package struct ServiceProgress: Sendable, Equatable {
         }
         if updateReason == .canaryQuarantined { failure = message }
         complaint = complaint ?? failedCheck
-        if updateReason == .releaseCommandRunning { complaint = message }
+        if updateReason == .releaseCommandRunning || updateReason == .notListening { complaint = message }
         if wanted > 0 && completed >= wanted && live.isEmpty {
             (isCompleted, isSettled) = (true, !isUpdating)
         }

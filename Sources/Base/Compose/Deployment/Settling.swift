@@ -98,7 +98,7 @@ extension ServiceVerdict {
     /// A worker may publish a debugger's port and listen nowhere. On the host's network, a server may mean to listen on
     /// loopback.
     package func failsDeployment(of spec: ServiceSpec) -> Bool {
-        let isWorker: Bool = reason == .notListening && spec.endpointSpec?.ports?.isEmpty == false
+        let isWorker: Bool = reason == .notListening && isServer != true && spec.endpointSpec?.ports?.isEmpty == false
         return state == .unreachable && !isWorker && spec.options.updateRequireListening
             && !spec.attachments.contains { $0.target == "host" }
     }

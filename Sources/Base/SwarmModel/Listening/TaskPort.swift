@@ -26,6 +26,11 @@ package struct TaskPort: Sendable, Hashable, Comparable, CodableAsText {
         self.init(number, isUDP: port.effectiveProtocol == "udp")
     }
 
+    /// Whether it is that of JMX, Delve, JDWP, pprof or Node.js. They come and go with a flag, and serve no clients.
+    package var isDebuggers: Bool { [1099, 2345, 5005, 6060, 9229].contains(number) }
+    /// The kernel chooses such ports, also for clients, whose UDP sockets look like those of servers.
+    package var isEphemeral: Bool { number >= 32_768 }
+
     package var description: String { "\(number)" + (isUDP ? "/udp" : "") }
 
     package static func < (left: TaskPort, right: TaskPort) -> Bool {
@@ -68,7 +73,23 @@ extension SwarmTask {
 
     /// Whether the task does not listen on one of the ports that its update requires.
     package var lacksRequiredPorts: Bool {
-        guard requiredPorts != nil, let listeners = status.listeners else { return false }
+        guard requiredPorts != nil, let listeners = status.listeners else { return lackedListener != nil }
         return !enforcedPorts.allSatisfy(listeners.isOpen)
+    }
+
+    /// A port of its predecessor, if the task has ``OwnPorts`` and listens nowhere although its update requires that.
+    package var lackedListener: TaskPort? {
+        guard let requiredPorts, status.ownPorts?.open.isEmpty == true, options.updateRequireListening else {
+            return nil
+        }
+        return requiredPorts.first { !options.readyIgnorePorts.contains($0) }
+    }
+
+    /// Whether its image declares the port, and the task runs the image's own command or one that names the port.
+    /// A worker that shares a server's image has another command.
+    package func isMeantToListen(on port: TaskPort) -> Bool {
+        guard status.imagePorts?.contains(port) == true, !port.isDebuggers else { return false }
+        let words: [String] = spec.containerSpec?.commandLine ?? []
+        return words.isEmpty || words.contains { $0.split { !$0.isNumber }.contains { UInt16($0) == port.number } }
     }
 }

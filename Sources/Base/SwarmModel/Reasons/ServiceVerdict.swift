@@ -31,6 +31,8 @@ package struct ServiceVerdict: Sendable, Hashable, Codable {
     package var remedy: String?
     /// The ports on which some task does not listen. Nil if there are none.
     package var missingPorts: [TaskPort]?
+    /// True if the image and the command show that one of them is meant to be open.
+    package var isServer: Bool?
 
     package init(_ state: State, _ reason: StatusReason? = nil, _ message: String? = nil, remedy: String? = nil) {
         (self.state, self.reason, self.message, self.remedy) = (state, reason, message, remedy)
@@ -40,5 +42,6 @@ package struct ServiceVerdict: Sendable, Hashable, Codable {
 
     enum CodingKeys: String, CodingKey {
         case state = "State", reason = "Reason", message = "Message", remedy = "Remedy", missingPorts = "MissingPorts"
+        case isServer = "Server"
     }
 }

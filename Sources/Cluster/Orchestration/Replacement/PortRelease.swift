@@ -89,7 +89,9 @@ extension Workspace {
     /// Takes the ports that are no longer required out of the new tasks, where their nodes and the update read them.
     mutating func releasePorts(of service: Service) {
         guard service.updateStatus?.isInProgress == true,
-            awakeSlots(of: service).tasks.contains(where: { $0.isLive && $0.lacksRequiredPorts })
+            awakeSlots(of: service).tasks.contains(where: {
+                $0.isLive && $0.lacksRequiredPorts && $0.lackedListener == nil
+            })
         else { return }
         let release: PortRelease = PortRelease(of: service, in: store) { isCurrentVersion($0, of: service) }
         for var task in release.waiting {

@@ -75,7 +75,7 @@ struct ReplacementRule {
     /// Start-first: when the predecessor may stop; nil while the new task does not serve.
     private func takeoverTime(from old: SwarmTask) -> Timestamp? {
         guard old.status.state >= .starting else { return now }
-        guard new.isRoutedEverywhere, surelyServes(new) else { return nil }
+        guard new.isRoutedEverywhere, surelyServes(new), new.lackedListener == nil else { return nil }
         // Nothing is lost if a move takes longer, so its task has to prove itself first.
         guard replacement.reason == .rebalance, old.evictionDeadline == nil else { return now }
         return (new.runningSince ?? new.status.timestamp) + service.spec.update.effectiveMonitor

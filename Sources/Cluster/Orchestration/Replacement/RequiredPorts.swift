@@ -4,9 +4,6 @@ import SwarmModel
 
 /// Keeps an update from trading a task that clients can reach for one that they cannot. See also ``PortRelease``.
 struct RequiredPorts {
-    /// Those of JMX, Delve, JDWP, pprof and Node.js. They come and go with a flag, and serve no clients.
-    private static let debuggerPorts: Set<UInt16> = [1099, 2345, 5005, 6060, 9229]
-
     /// For each port, the versions with a task that serves it.
     private var versions: [TaskPort: [TaskSpec]] = [:]
 
@@ -65,14 +62,12 @@ struct RequiredPorts {
 
     /// A service that has no other port, or routes to such a one, uses it for something else.
     static func withoutDebuggers(_ ports: [TaskPort], of task: SwarmTask) -> [TaskPort] {
-        let others: [TaskPort] = ports.filter {
-            !debuggerPorts.contains($0.number) || task.edgePorts?.contains($0) == true
-        }
+        let others: [TaskPort] = ports.filter { !$0.isDebuggers || task.edgePorts?.contains($0) == true }
         return others.isEmpty ? ports : others
     }
 
     static func isUnreachable(_ task: SwarmTask) -> Bool {
-        task.status.listeners.map { $0.missing.count == $0.ports.count } == true
+        task.status.listeners.map { $0.missing.count == $0.ports.count } ?? (task.lackedListener != nil)
     }
 
     private static func of(_ new: SwarmTask, replacing old: SwarmTask, on open: [TaskPort]) -> [TaskPort] {
@@ -90,6 +85,9 @@ struct RequiredPorts {
 
     /// Why an update waits for the task's ports, to follow its name.
     static func problem(of task: SwarmTask) -> String? {
+        if let port = task.lackedListener {
+            return "listens nowhere, although the previous version served port \(port)"
+        }
         guard let seen = task.status.listeners, let required = task.requiredPorts else { return nil }
         let isAwaited: Bool =
             task.status.state == .running

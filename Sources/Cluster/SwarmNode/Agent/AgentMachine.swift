@@ -272,6 +272,7 @@ package struct AgentMachine: Sendable {
         _ = machine.setFence(leaseHolder(for: task)?.fence, at: time)
         machine.hostModePorts = numbered(machine.hostModePorts)
         if let info, info.state == .running { _ = machine.receive(.imageVolumesFound(info.imageVolumes), at: time) }
+        if let info, task.status.state < .running { _ = machine.receive(.imagePortsFound(info.imagePorts), at: time) }
         if let info, !task.status.state.isTerminal {
             _ = machine.receive(.mountsFound(earlyFindings[info.id] ?? info.mountFindings), at: time)
         }

@@ -10,7 +10,7 @@ package struct BoundSocket: Sendable, Hashable {
 
     fileprivate var isLoopback: Bool { address.hasPrefix("127.") || address == "::1" }
     /// Whether other containers can connect to it.
-    var isReachable: Bool { !isLoopback && !(port.isUDP && port.number >= PortWatch.firstEphemeralPort) }
+    var isReachable: Bool { !isLoopback && !(port.isUDP && port.isEphemeral) }
     /// Whether it is a server's socket that only the task itself can reach.
     var isPrivate: Bool { isLoopback && !port.isUDP && address != PortWatch.resolverAddress }
     fileprivate var host: String { address.contains(":") ? "[\(address)]" : address }
@@ -32,7 +32,7 @@ package struct PortWatch: Sendable, Equatable {
         /// Ports that the kernel has chosen differ from task to task, so they count only if there are no others.
         func ports(among sockets: [BoundSocket]) -> [TaskPort] {
             let all: Set<TaskPort> = Set(sockets.filter(\.isReachable).map(\.port)).subtracting(ignored)
-            let fixed: [TaskPort] = TaskPort.withoutRanges(all.filter { $0.number < PortWatch.firstEphemeralPort })
+            let fixed: [TaskPort] = TaskPort.withoutRanges(all.filter { !$0.isEphemeral })
             return Array(fixed.isEmpty ? all.sorted().prefix(1) : fixed.prefix(TaskPort.maximumChecked))
         }
     }
@@ -40,8 +40,6 @@ package struct PortWatch: Sendable, Equatable {
     private static let maximumOthers: Int = 4
     /// The embedded DNS server has sockets in every task.
     fileprivate static let resolverAddress: String = "127.0.0.11"
-    /// From here on, the kernel gives ports to clients, whose UDP sockets look like those of servers.
-    fileprivate static let firstEphemeralPort: UInt16 = 32_768
 
     package let containerID: String
     /// Nil on the host's network.
@@ -64,7 +62,7 @@ package struct PortWatch: Sendable, Equatable {
             state(of: port, sockets.filter { $0.port == port })
         }
         let others: [String] = sockets.filter {
-            ports[$0.port] == nil && !($0.port.isUDP && $0.port.number >= Self.firstEphemeralPort)
+            ports[$0.port] == nil && !($0.port.isUDP && $0.port.isEphemeral)
         }.prefix(Self.maximumOthers).map { "\($0.host):\($0.port)" }
         return Listeners(
             states, others: states.contains { $0.state == .closed } ? others : [],

@@ -76,7 +76,7 @@ enum TaskWait: Hashable {
         if task.status.isNotReady == true || task.status.reason == .notReady { return .readiness }
         if task.status.state == .starting { return .healthCheck }
         if task.evictionDeadline != nil { return .replacement }
-        if task.status.ownPorts?.missing.isEmpty == false { return .ownPorts }
+        if task.status.ownPorts?.missing.isEmpty == false || task.lackedListener != nil { return .ownPorts }
         if task.awaitsRouting == true { return .routing }
         return task.status.failingCheck == nil ? nil : .failingCheck
     }

@@ -146,6 +146,7 @@ struct WaitFindings {
             return "starting for \(since); it gets no traffic until any \(check) passes"
         case .failingCheck: return status.failingCheck?.text
         case .ownPorts:
+            if let port = task.lackedListener { return "the previous version served port \(port)" }
             let ports: String = (status.ownPorts?.missing ?? []).map(\.description).joined(separator: ", ")
             return "the other tasks listen on \(ports), and keep the traffic meanwhile"
         case .readiness: return context.shown(status.err ?? "not ready")

@@ -14,6 +14,7 @@ struct PortGap: Hashable {
     let isOptional: Bool
     /// The socket is bound to one of the task's own addresses, which is what its host name resolves to.
     let isOnOneNetwork: Bool
+    let isMeantToBeOpen: Bool
 
     static func all(of task: SwarmTask) -> [PortGap] {
         guard let seen = task.status.listeners else { return [] }
@@ -23,7 +24,8 @@ struct PortGap: Hashable {
                 port: port.port, reason: seen.reason(for: port), problem: seen.problem(of: port), isRouted: isRouted,
                 isOverdue: seen.isOverdue,
                 isOptional: port.state == .closed && !isRouted && seen.missing.count < seen.ports.count,
-                isOnOneNetwork: port.state == .otherAddress && port.address?.contains(":") == false)
+                isOnOneNetwork: port.state == .otherAddress && port.address?.contains(":") == false,
+                isMeantToBeOpen: task.isMeantToListen(on: port.port))
         }
     }
 

@@ -64,6 +64,7 @@ package struct ServiceJudge: Sendable {
             let tasksComeFirst: Bool = tasks.isProblem || tasks.state == .starting && !reach.isProblem
             if reach.state == .unreachable || !tasksComeFirst { verdict = reach }
             verdict.missingPorts = ports.gaps.isEmpty ? nil : ports.gaps.map(\.port).sorted()
+            verdict.isServer = ports.gaps.contains(where: \.isMeantToBeOpen) ? true : nil
         }
         return AddressCensus(of: service, in: store).verdict(otherwise: verdict, hasRoutes: !review.routes.isEmpty)
     }

@@ -19,6 +19,9 @@ enum ProgressForm {
     private static func wait(of task: SwarmTask, in store: ObjectStore) -> (text: String?, reason: StatusReason?)? {
         var update: UpdateStatus? { store.services[task.serviceID ?? ""]?.updateStatus }
         if task.isCanary == true, let update, update.describesCanary { return (update.message, update.reason) }
+        if task.lackedListener != nil, let update, update.isInProgress {
+            return (update.reason == .notListening ? update.message : nil, .notListening)
+        }
         guard let seen = task.status.listeners, let first = seen.missing.first else { return nil }
         let routed: Listeners.Port? = seen.missing.first { task.edgePorts?.contains($0.port) == true }
         guard routed != nil && !seen.isOverdue || task.lacksRequiredPorts && update?.isInProgress == true else {

@@ -29,7 +29,7 @@ enum PublicFields {
         (EndpointVirtualIP.self, "NetworkID Addr"),
         (UpdateStatus.self, "State StartedAt CompletedAt Message Reason"),
         (ServiceStatus.self, "RunningTasks DesiredTasks CompletedTasks Verdict"),
-        (ServiceVerdict.self, "State Reason Message Remedy MissingPorts"),
+        (ServiceVerdict.self, "State Reason Message Remedy MissingPorts Server"),
         (JobStatus.self, "JobIteration LastExecution"),
 
         (

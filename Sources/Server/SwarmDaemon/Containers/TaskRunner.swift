@@ -56,6 +56,9 @@ final class TaskRunner {
                 if !info.imageVolumes.isEmpty {
                     await driver.step(.agent(.task(task, .imageVolumesFound(info.imageVolumes))), of: generation)
                 }
+                if !info.imagePorts.isEmpty {
+                    await driver.step(.agent(.task(task, .imagePortsFound(info.imagePorts))), of: generation)
+                }
                 if !info.mountFindings.isEmpty {
                     await driver.step(.agent(.task(task, .mountsFound(info.mountFindings))), of: generation)
                 }

@@ -113,6 +113,8 @@ import Testing
         scene.judge(.unreachable, .notListening)
         #expect(scene.seconds() == 60 && scene.seconds(isChanged: false, clockError: 100) == 0)
         #expect(scene.progress.verdict?.failsDeployment(of: scene.service.spec) == false)
+        scene.service.serviceStatus?.verdict?.isServer = true
+        #expect(scene.seconds() == 600 && scene.progress.verdict?.failsDeployment(of: scene.service.spec) == true)
     }
 
     @Test func `a task that is failing its health check holds the wait`() {

@@ -29,6 +29,25 @@ exits_with 1 "a rollback" ctl service update -q --no-resolve-image --update-fail
 status_says 'rolled back'
 exits_with 0 "scaling after the rollback" ctl service scale status_worker=2
 
+echo "-- servers that listen nowhere"
+ctl service create -d --no-resolve-image --name status_front --network status_default --env API=http://status_api/ \
+  --stop-signal KILL busybox:latest sleep 999 >/dev/null
+ctl service create -d --no-resolve-image --name status_api --network status_default --stop-signal KILL --update-order start-first \
+  --update-deadline 6s busybox:latest httpd -f -h /etc >/dev/null
+api_answers() { ctl service exec status_front wget -qO /dev/null -T 2 http://status_api/hostname; }
+eventually 20 "the internal server" api_answers
+mkdir -p "$files/root/bin" && cp "$(command -v busybox)" "$files/root/bin/sleep"
+tar -C "$files/root" -c . | ctl image import -c 'EXPOSE 80' -c 'CMD ["/bin/sleep", "999"]' - status-hung >/dev/null
+ctl service create -q --no-resolve-image --name status_hung --constraint node.hostname==node1 --stop-signal KILL -p 8482:80 \
+  --update-deadline 6s status-hung >"$files/hung" 2>&1 &
+hung=$!
+exits_with 1 "a called service that stops listening" ctl service update -q --no-resolve-image --args 'sleep 999' status_api
+status_says 'listens nowhere, although the previous version served port 80'
+api_answers || fail "the failed update has stopped the working server"
+! wait $hung || fail "a server that never listens has passed: $(cat "$files/hung")"
+finds 'status_hung is unreachable: it does not listen on port 80' "$files/hung" || fail "no cause in: $(cat "$files/hung")"
+ctl service rm status_front status_api status_hung >/dev/null
+
 echo "-- Ctrl-C, and no replicas"
 exits_with 130 "Ctrl-C" timeout --preserve-status -s INT 3 "$root/Scripts/cluster" ctl 1 service update --no-resolve-image \
   --update-monitor 60s --env-add A=1 status_worker
