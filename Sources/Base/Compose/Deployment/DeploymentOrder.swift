@@ -66,7 +66,8 @@ package struct DeploymentOrder: Sendable {
         var graph: StepGraph = StepGraph(rollout.steps)
         arrange(ports, plan, over: state, in: &graph)
         for route in RouteHandover.all(in: plan, over: state) { arrange(route, in: &graph) }
-        arrangeReleases(of: plan.touchedServices.compactMap { plan.services[$0] }, in: &graph)
+        arrangeReleases(
+            of: plan.touchedServices.compactMap { plan.services[$0] }, over: state.servicesByName, in: &graph)
         graph.alignPairs()
         rollout.rearrange(graph.steps)
         let gone: Set<String> = Set(removedFirst.map(\.name) + writes.values.map(\.name))
@@ -93,7 +94,7 @@ package struct DeploymentOrder: Sendable {
         for handover in ports where changes[handover.taker] != nil {
             guard let taker = keys[handover.taker], var giver = step(of: handover.giver, in: &graph) else { continue }
             if let change = changes[handover.giver], change.action == .update {
-                graph.dropStart(of: giver, from: taker)
+                graph.drop([.started], of: giver, from: taker)
                 // An automatic rollback would claim the ports again, unless the previous spec has released them.
                 let rollsBack: Bool = plan.services[change.name]?.updateConfig?.failureAction == "rollback"
                 if rollsBack, change.fields.contains(where: { $0.path.hasPrefix("TaskTemplate") }) {
@@ -117,7 +118,7 @@ package struct DeploymentOrder: Sendable {
         guard let giving = changes[route.giver], let taking = changes[route.taker], let taker = keys[route.taker],
             giving.action != .remove || route.conflicts, let giver = step(of: route.giver, in: &graph)
         else { return }
-        if giving.action == .update { graph.dropStart(of: giver, from: taker) }
+        if giving.action == .update { graph.drop([.started], of: giver, from: taker) }
         // The taker may need any other change of the giver's tasks to start.
         let onlyGivesUp: Bool = giving.fields.allSatisfy {
             !$0.path.hasPrefix("TaskTemplate") || $0.path.hasPrefix("TaskTemplate.Networks") && $0.new == nil
@@ -131,7 +132,7 @@ package struct DeploymentOrder: Sendable {
     }
 
     /// A release command needs its dependencies to run, and the deployed services of its image need its success.
-    private func arrangeReleases(of specs: [ServiceSpec], in graph: inout StepGraph) {
+    private func arrangeReleases(of specs: [ServiceSpec], over deployed: [String: Service], in graph: inout StepGraph) {
         for own in specs where own.hasReleaseCommand && own.options.action != .skipRelease {
             guard let key = keys[own.name] else { continue }
             for var need in graph.dependencies(of: key) where need.condition == .started {
@@ -140,7 +141,14 @@ package struct DeploymentOrder: Sendable {
             }
             let success = StackService.Dependency(service: key, condition: .released, restarts: false, isRequired: true)
             for other in specs where changes[other.name]?.action != .create && other.hasSameImage(as: own) {
-                if let waiting = keys[other.name] { graph.add(success, to: waiting) }
+                guard let waiting = keys[other.name] else { continue }
+                // A dependency that runs the old code can go on doing so. A database may have to change first.
+                if let old = deployed[other.name]?.spec, !old.hasSameImage(as: other), old.keepsStartingTasks,
+                    !other.isJob, !other.hasReleaseCommand, Database(serverOf: other.taskTemplate.containerSpec) == nil
+                {
+                    graph.drop([.started, .healthy], of: waiting, from: key)
+                }
+                graph.add(success, to: waiting)
             }
         }
     }

@@ -48,6 +48,26 @@ import Testing
         #expect(writes(wanted, plan, over: state, waits: false) == "cache db worker web")
     }
 
+    @Test(arguments: ["service_started", "service_healthy"], ["app", "postgres"])
+    func `a dependency gets the new image after the command, unless it is a database`(need: String, image: String)
+        throws
+    {
+        func files(_ version: Int) throws -> StackSpecs {
+            try specs(
+                """
+                services:
+                  other: {image: "\(image):\(version)"}
+                  web:
+                    image: "\(image):\(version)"
+                    depends_on: {other: {condition: \(need)}}
+                    deploy: {labels: [com.swarmd.release.command=migrate]}
+                """)
+        }
+        let (state, wanted) = (VersionTests.deployed(try files(1)), try files(2))
+        let order = writes(wanted, StackPlan(wanted, over: state), over: state, waits: false)
+        #expect(order == (image == "app" ? "web wait other" : "other wait web"))
+    }
+
     @Test(arguments: [StatusReason.releaseCommandFailed, nil])
     func `the worker changes once the command has succeeded, and not after a failure`(end: StatusReason?) throws {
         let (state, wanted) = (VersionTests.deployed(try withCommand(1)), try withCommand(2))

@@ -35,10 +35,10 @@ struct StepGraph {
         return true
     }
 
-    /// For a dependency that runs already: `key` no longer waits for it to be started.
-    mutating func dropStart(of other: String, from key: String) {
+    /// For a dependency that runs already: `key` no longer waits for these conditions of it.
+    mutating func drop(_ conditions: [StackService.Dependency.Condition], of other: String, from key: String) {
         guard let index = positions[key] else { return }
-        steps[index].dependencies.removeAll { $0.service == other && $0.condition == .started }
+        steps[index].dependencies.removeAll { $0.service == other && conditions.contains($0.condition) }
     }
 
     /// Lets both writes of each pair wait for what either waits for, so that no time passes between them.
