@@ -34,7 +34,7 @@ ctl service create -d --no-resolve-image --name status_front --network status_de
   --stop-signal KILL busybox:latest sleep 999 >/dev/null
 ctl service create -d --no-resolve-image --name status_api --network status_default --stop-signal KILL --update-order start-first \
   --update-deadline 6s busybox:latest httpd -f -h /etc >/dev/null
-api_answers() { ctl service exec status_front wget -qO /dev/null -T 2 http://status_api/hostname; }
+api_answers() { ctl service exec status_front timeout 3 wget -qO /dev/null http://status_api/hostname; }
 eventually 20 "the internal server" api_answers
 mkdir -p "$files/root/bin" && cp "$(command -v busybox)" "$files/root/bin/sleep"
 tar -C "$files/root" -c . | ctl image import -c 'EXPOSE 80' -c 'CMD ["/bin/sleep", "999"]' - status-hung >/dev/null
