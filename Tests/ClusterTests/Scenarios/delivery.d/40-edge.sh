@@ -140,9 +140,10 @@ eventually 30 "status 503 without a task" is_unavailable
 serves 198.18.0.11 {shop,blog}.example.com || fail "a bad route has affected the others"
 listed key.example.com Error "cannot read the key" || fail "the bad key is not reported"
 eventually 30 "the bad field is reported" listed blog.example.com Error "dropped the router field"
-relabel bad_field "$(route field blog.example.com) && Path(\`/a\`, \`/b\`)"
+# The swarm's own review does not find this mistake.
+relabel bad_field "$(route field blog.example.com) && PathRegexp(\`/[z-a]\`)"
 ctl service update --detach --label-rm traefik.http.middlewares.field.headers.unknown bad_field >/dev/null
-eventually 30 "Traefik's reason" listed blog.example.com Error "refuses the router field.*number of parameters"
+eventually 30 "Traefik's reason" listed blog.example.com Error "refuses the router field.*character class range"
 listed shop.example.com Error '^$' || fail "a good route has an error"
 ctl service rm bad_key bad_field bad_name >/dev/null
 

@@ -25,7 +25,8 @@ doctor_notes_edge() { { cluster ctl 2 doctor || true; } | finds 'Remedy: swarmct
 
 settings=$(edge_settings) served=$(certificate shop.example.com)
 start_load shop.example.com
-refused 'cannot look up' ctl edge update
+# The present image was loaded on the nodes, so it needs no registry.
+refused 'cannot look up' ctl edge update --image $mirror:absent
 publish v3.7 'ENV BUILD=1'
 updates "^Updated edge from $EDGE_IMAGE to $mirror:v3.7@sha256:" --image $mirror:v3.7
 doctor_notes_edge || fail "doctor does not note the earlier version"
