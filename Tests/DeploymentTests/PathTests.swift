@@ -14,7 +14,8 @@ import Testing
     private enum Extent: CaseIterable { case nothing, specs, everything }
 
     /// Seed 832 removes `platform`. In 965, a start-first update waits for its old task's host port until it pauses.
-    @Test(arguments: [1, 832, 965])
+    /// In 362, a task that publishes no port any more waits for the port of the others.
+    @Test(arguments: [1, 362, 832, 965])
     func `the path does not matter`(seed: UInt64) { _ = Seeds.play([seed], Self.compare) }
 
     @Test func `the path does not matter for many seeds`() throws {

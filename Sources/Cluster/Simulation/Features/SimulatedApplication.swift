@@ -84,6 +84,12 @@ struct SimulatedApplication {
 
     /// A version that is not ready listens only on loopback, which holds it back also where it has no probe.
     static func follow(_ watch: PortWatch?, of task: ObjectID, on node: Int, in world: inout World) {
+        // Without published ports it listens nowhere, and its wait for the other tasks' ports ends.
+        if watch?.search?.wait != nil {
+            let end: TaskEvent = .ownPorts([], hasWaited: true)
+            world.schedule(
+                .event(node: node, boot: world.nodes[node].boot, .agent(.task(task, end))), after: 50_000_000)
+        }
         guard let watch, watch.search == nil, let container = world.nodes[node].containers[watch.containerID],
             container.application != nil
         else { return }

@@ -22,7 +22,7 @@ package struct PortWatch: Sendable, Equatable {
     package struct Search: Sendable, Equatable {
         let ignored: [TaskPort]
         /// How much longer the task waits for the other tasks' ports; nil if it awaits none.
-        let wait: Duration?
+        package let wait: Duration?
 
         package init(ignoring ignored: [TaskPort] = [], wait: Duration? = nil) {
             self.ignored = ignored
